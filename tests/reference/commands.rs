@@ -61,7 +61,7 @@ impl Program {
         }
         common.sort_by_key(|option| GLOBAL_OPTIONS.contains(option));
         let introduction = "Every command accepts\n.Fl Fl help\nand\n.Fl Fl version .\n\
-                            The description of each command says which of the other common options it accepts.\n";
+                            The description of each command says which of the options below it accepts.\n";
         introduction.to_string() + &list(common.into_iter().map(option_item))
     }
 
@@ -145,11 +145,11 @@ fn chat_item(command: &SlashCommand) -> String {
     let aliases = chat::ALIASES.iter().filter(|(_, target)| target == name);
     let aliases = String::from_iter(aliases.map(|(alias, _)| format!(" , Ic /{alias}")));
     let mut item = format!(".It {}{aliases}\n{}", usage(terminal.arguments), sentence(terminal.description));
-    if web_ui.arguments != terminal.arguments {
-        item +=
-            &format!("In the web UI, the form is\n.{} :\n{}", usage(web_ui.arguments), sentence(web_ui.description));
-    } else if web_ui.description != terminal.description {
-        item += &format!("In the web UI:\n{}", sentence(web_ui.description));
+    if (web_ui.arguments, web_ui.description) != (terminal.arguments, terminal.description) {
+        // Each description is an imperative, so it can continue the sentence.
+        let (initial, rest) = web_ui.description.split_at(1);
+        let purpose = sentence(&format!("to {}{rest}", initial.to_lowercase()));
+        item += &format!("In the web UI, type\n.{}\n{purpose}", usage(web_ui.arguments));
     }
     item
 }

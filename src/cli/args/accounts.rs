@@ -26,7 +26,7 @@ pub static LOGIN: Table = Table {
             Opt::flag("new", "Create a new account (you can reuse your own guest name)"),
             Opt::value("invitation", "LINK", "Pairing or invitation link, in quotes, or invitation code"),
             Opt::flag("pair", "Print a single-use link and QR code that log in another device"),
-            Opt::flag("keep-key", "Give the existing login a new -s or --tls, without a password"),
+            Opt::flag("keep-key", "Change the saved login's --server or --tls, without entering a password"),
             Opt::value("label", "TEXT", "Label for this machine's login key [default: hostname]"),
             PASSWORD_FILE,
             Opt::flag("list", "List the clusters that this machine remembers"),
@@ -63,7 +63,10 @@ pub static PASSWORD: Table = Table {
                 "FILE",
                 "Read old and new password from FILE, one per line; - for stdin [default: prompt]",
             ),
-            Opt::flag("end-other-access", "Also end your other logins and their destinations, and your tokens"),
+            Opt::flag(
+                "end-other-access",
+                "Also revoke your tokens and other logins, and stop the notifications that they set up",
+            ),
         ],
         CLIENT_OPTIONS,
     ],
@@ -80,8 +83,8 @@ pub static TOKEN: Table = Table {
     options: &[CLIENT_OPTIONS],
     subcommands: &[
         ("new", "Create a token and print it once"),
-        ("list", "List your login keys and tokens"),
-        ("revoke", "Revoke a token or login key"),
+        ("list", "List your logins and tokens"),
+        ("revoke", "Revoke a token, or the login of one machine"),
     ],
     notes: CLIENT_NOTES,
     misuse: 2,
@@ -112,7 +115,7 @@ pub static TOKEN_NEW: Table = Table {
 /// `syncnet token list`.
 pub static TOKEN_LIST: Table = Table {
     name: "syncnet token list",
-    summary: "List your login keys and tokens, and when each was last used",
+    summary: "List your logins and tokens, and when each was last used",
     usage: &["[OPTIONS]"],
     options: &[CLIENT_OPTIONS],
     subcommands: &[],
@@ -123,7 +126,7 @@ pub static TOKEN_LIST: Table = Table {
 /// `syncnet token revoke`.
 pub static TOKEN_REVOKE: Table = Table {
     name: "syncnet token revoke",
-    summary: "Revoke one of your tokens or login keys immediately",
+    summary: "Revoke one of your tokens or logins immediately",
     usage: &["[OPTIONS] ID|LABEL"],
     options: &[CLIENT_OPTIONS],
     subcommands: &[],
@@ -258,13 +261,13 @@ pub static USER: Table = Table {
         ("detach", "Stop a user's notifications to one phone or service"),
         ("pair", "Print a single-use link that logs in a user's device"),
         ("link", "Link an account to a user ID at the sign-on provider"),
-        ("unlink", "Remove an account's sign-on link, and end its access"),
+        ("unlink", "Disconnect an account from single sign-on, and log it out"),
         ("links", "List the accounts that use single sign-on"),
-        ("sync", "Suspend the sign-on accounts that a list of users lacks"),
-        ("emergency", "Name an account that keeps its password when passwords are off"),
+        ("sync", "Suspend single sign-on users who are not listed in a file"),
+        ("emergency", "Let an account use a password when single sign-on is required"),
     ],
     notes: "Requires an administrator account or read access to the cluster secret.\n\
-            pair, link, unlink and emergency NAME require the secret.",
+            The subcommands `pair`, `link`, `unlink` and `emergency NAME` always need the cluster secret.",
     misuse: 2,
 };
 
@@ -277,11 +280,7 @@ pub static USER_ADD: Table = Table {
         &[Opt::flag("admin", "Make the account an administrator"), PASSWORD_FILE, AS_JSON, CONFIG],
         &[
             bench::SERVER,
-            Opt::value(
-                "timeout",
-                "SECS",
-                "Timeout in seconds, in which new servers can form the cluster [default: 30]",
-            ),
+            Opt::value("timeout", "SECS", "Seconds to wait for the cluster, which may still be starting [default: 30]"),
             super::TLS,
         ],
     ],
@@ -293,11 +292,11 @@ pub static USER_ADD: Table = Table {
 /// `syncnetctl user password`.
 pub static USER_PASSWORD: Table = Table {
     name: "syncnetctl user password",
-    summary: "Set an account's password; its keys stay valid unless you revoke them",
+    summary: "Set an account's password; its logins and tokens stay valid by default",
     usage: &["[OPTIONS] NAME"],
     options: &[
         &[
-            Opt::flag("revoke-keys", "Also revoke the account's login keys and tokens"),
+            Opt::flag("revoke-keys", "Also revoke the account's logins and tokens"),
             Opt::flag("link", "Print a single-use link with which the user sets the password"),
             PASSWORD_FILE,
             AS_JSON,
@@ -306,7 +305,7 @@ pub static USER_PASSWORD: Table = Table {
         bench::COMMON,
     ],
     subcommands: &[],
-    notes: "For an account that cannot have a password, --revoke-keys asks for none.",
+    notes: "If the account cannot have a password, --revoke-keys revokes its access without prompting for one.",
     misuse: 2,
 };
 
@@ -347,10 +346,10 @@ pub static INVITE_NEW: Table = Table {
 /// `syncnetctl token`, which requires a subcommand.
 pub static KEYS: Table = Table {
     name: "syncnetctl token",
-    summary: "Manage an account's login keys and tokens",
+    summary: "Manage an account's logins and tokens",
     usage: &["list [OPTIONS] NAME|--all", "revoke [OPTIONS] NAME ID|LABEL"],
     options: &[&[AS_JSON, CONFIG], bench::COMMON],
-    subcommands: &[("list", "List login keys and tokens"), ("revoke", "Revoke a token or login key immediately")],
+    subcommands: &[("list", "List logins and tokens"), ("revoke", "Revoke a token or a machine's login immediately")],
     notes: "",
     misuse: 2,
 };
@@ -358,7 +357,7 @@ pub static KEYS: Table = Table {
 /// `syncnetctl token list`.
 pub static KEYS_LIST: Table = Table {
     name: "syncnetctl token list",
-    summary: "List the login keys and tokens of one account or of all accounts",
+    summary: "List the logins and tokens of one account or of all accounts",
     usage: &["[OPTIONS] NAME", "[OPTIONS] --all"],
     options: &[
         &[Opt::flag("all", "List the keys of all accounts, with their creation time"), AS_JSON, CONFIG],

@@ -18,14 +18,14 @@ const CONNECTION: &[Opt] = &[
 
 pub(super) static ALERT: Table = Table {
     name: "syncnetctl alert",
-    summary: "List, take, release or close open alerts",
+    summary: "List, acknowledge or close open alerts",
     usage: &[
         "list [OPTIONS] [ROOM]",
         "take|release|done [OPTIONS] ROOM NUMBER|KEY",
         "paging [OPTIONS] ROOM [threshold N | take TIME|off]",
     ],
     options: &[
-        &[Opt::value("for", "DURATION", "For take: snooze the alert, so that it pages again after this time")],
+        &[Opt::value("for", "DURATION", "With `alert take`: silence the alert, and let it page again after this time")],
         CONNECTION,
     ],
     subcommands: &[
@@ -33,9 +33,9 @@ pub(super) static ALERT: Table = Table {
         ("take", "Acknowledge an alert, which stops its escalation"),
         ("release", "Give a taken alert back, so that it pages people again"),
         ("done", "Mark an alert as done"),
-        ("paging", "Show or set which alerts ring phones, and how long a taken one is quiet"),
+        ("paging", "Show or set which alerts ring, and when acknowledgments expire"),
     ],
-    notes: "The command uses your login or token, as syncnet does, and has its exit codes.",
+    notes: "The command uses your login or token. Its exit codes are those of the syncnet program.",
     misuse: 2,
 };
 
@@ -49,10 +49,18 @@ pub(super) static MONITOR: Table = Table {
     ],
     options: &[
         &[
-            Opt::value("every", "DURATION", "For set: the period of the job, such as 24h"),
-            Opt::value("schedule", "CRON", "For set: its cron schedule instead, such as '30 2 * * 1-5' or @daily"),
-            Opt::value("tz", "ZONE", "For set: the time zone of the schedule [default: unchanged, or yours]"),
-            Opt::value("grace", "DURATION", "For set: how late or long a run may be"),
+            Opt::value("every", "DURATION", "With `monitor set`: how often the monitored job runs, such as 24h"),
+            Opt::value(
+                "schedule",
+                "CRON",
+                "With `monitor set`: when the monitored job runs, such as '30 2 * * 1-5' or @daily",
+            ),
+            Opt::value("tz", "ZONE", "With `monitor set`: time zone of the schedule [default: unchanged, or yours]"),
+            Opt::value(
+                "grace",
+                "DURATION",
+                "With `monitor set`: how long the job may be overdue or run before an alert opens",
+            ),
         ],
         CONNECTION,
     ],

@@ -7,7 +7,8 @@ use crate::config::parse_duration;
 use crate::types::Span;
 
 const JSON: Opt = Opt::flag("json", "Print the result as a JSON object");
-const SCHEDULED: Opt = Opt::flag("scheduled", "Report a failed backup in the cluster's status, until one succeeds");
+const SCHEDULED: Opt =
+    Opt::flag("scheduled", "For unattended runs: on failure, warn in the cluster's status until a backup succeeds");
 
 /// The shortest interval for `--every`. Each run adds an entry to the cluster's log.
 const INTERVAL_MIN: Span = Span::from_ms(1_000);
@@ -20,7 +21,7 @@ pub static BACKUP: Table = Table {
     options: &[],
     subcommands: &[
         ("create", "Create a backup, or add what is new to it"),
-        ("verify", "Check every file of a backup and replay it"),
+        ("verify", "Check that a backup is intact and can be restored"),
         ("prune", "Drop old data from a backup"),
     ],
     notes: "",
@@ -33,7 +34,7 @@ pub static CREATE: Table = Table {
     summary: "Create a backup of a running cluster, or add what is new to it",
     usage: &["[OPTIONS] DIR"],
     options: &[&[
-        Opt::value("config", "FILE", "Cluster configuration; you must be able to read its secret"),
+        Opt::value("config", "FILE", "Cluster configuration; you need read access to the secret file that it names"),
         Opt::value("server", "HOST[:PORT]", "Server to try first (repeatable) [default: those in the configuration]")
             .or('s'),
         Opt::value("every", "DURATION", "Repeat at this interval, such as 15m or 1h, until SIGTERM or Ctrl-C"),
@@ -51,9 +52,13 @@ pub static CREATE: Table = Table {
 /// `syncnetctl backup verify`.
 pub static VERIFY: Table = Table {
     name: "syncnetctl backup verify",
-    summary: "Check every file of a backup and replay it",
+    summary: "Check that a backup is intact and can be restored",
     usage: &["[OPTIONS] DIR"],
-    options: &[&[SCHEDULED, Opt::value("config", "FILE", "Cluster configuration for --scheduled"), JSON]],
+    options: &[&[
+        SCHEDULED,
+        Opt::value("config", "FILE", "Configuration of the cluster to which --scheduled reports a failed check"),
+        JSON,
+    ]],
     subcommands: &[],
     notes: "Exit codes: 0 intact, 1 a file is corrupt or missing, 2 usage error, 3 no backup or read error.",
     misuse: 2,

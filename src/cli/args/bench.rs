@@ -29,7 +29,7 @@ pub static BENCH: Table = Table {
     subcommands: &[
         ("publish", "Measure message throughput, latency and CPU time"),
         ("fanout", "Measure delivery to many readers of one room"),
-        ("failover", "Measure the pause in acknowledgments when the leader fails"),
+        ("failover", "Measure how long posting stalls when the server in charge fails"),
         ("idle", "Measure the cost of idle connections"),
     ],
     notes: "Messages are posted with your login or token to rooms named bench-…, and remain in the log.",
@@ -39,11 +39,11 @@ pub static BENCH: Table = Table {
 /// `syncnetctl bench publish`.
 pub static PUBLISH: Table = Table {
     name: "syncnetctl bench publish",
-    summary: "Post messages in a closed loop or at a fixed rate",
+    summary: "Post messages as fast as the cluster confirms them, or at a fixed rate",
     usage: &["[OPTIONS]"],
     options: &[
         &[
-            Opt::value("connections", "N", "Number of connections, each with its own session [default: 4]"),
+            Opt::value("connections", "N", "Number of connections, each acting as a separate client [default: 4]"),
             Opt::value("in-flight", "N", "Maximum unacknowledged messages across all connections [default: 64]"),
             SIZE,
             Opt::value("rooms", "N", "Number of rooms, used round-robin [default: 1]"),
@@ -64,7 +64,7 @@ pub static PUBLISH: Table = Table {
 /// `syncnetctl bench fanout`.
 pub static FANOUT: Table = Table {
     name: "syncnetctl bench fanout",
-    summary: "Post to a room with many readers, in a closed loop or at a fixed rate",
+    summary: "Post to a room with many readers, as fast as possible or at a fixed rate",
     usage: &["[OPTIONS]"],
     options: &[
         &[
@@ -87,15 +87,19 @@ pub static FANOUT: Table = Table {
 /// `syncnetctl bench failover`.
 pub static FAILOVER: Table = Table {
     name: "syncnetctl bench failover",
-    summary: "Measure the pause in acknowledgments when the leader fails",
+    summary: "Measure how long posting stalls when the server in charge fails",
     usage: &["[--runs N] [--hang] [--at-leader] [OPTIONS]", "-s HOST:PORT [--seconds SECS] [OPTIONS]"],
     options: &[
         &[
             Opt::value("runs", "N", "Number of leader failures to cause [default: 10]"),
-            Opt::flag("hang", "Pause the leader with SIGSTOP instead of killing it"),
-            Opt::flag("at-leader", "Connect to the leader, so that the client also loses its connection"),
+            Opt::flag("hang", "Make the server fail by pausing it with SIGSTOP instead of killing it"),
+            Opt::flag("at-leader", "Connect to the server that will fail, so that the client has to reconnect"),
             RATE_FAILOVER,
-            Opt::value("seconds", "SECS", "With -s or --config: observation time in seconds [default: until Ctrl-C]"),
+            Opt::value(
+                "seconds",
+                "SECS",
+                "Seconds to measure an existing cluster (--server or --config) [default: until Ctrl-C]",
+            ),
             PIN,
             JSON,
             CONFIG,
@@ -111,7 +115,7 @@ const RATE_FAILOVER: Opt = Opt::value("rate", "N", "Messages per second [default
 /// `syncnetctl bench idle`.
 pub static IDLE: Table = Table {
     name: "syncnetctl bench idle",
-    summary: "Measure the cost of idle connections, in rooms of 100",
+    summary: "Measure the cost of idle connections, with 100 connections in each room",
     usage: &["[OPTIONS]"],
     options: &[
         &[

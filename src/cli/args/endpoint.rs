@@ -9,7 +9,8 @@ pub(super) static TEST_ENDPOINT: Table = Table {
     usage: &["[OPTIONS] [ENDPOINT [RECIPIENT]]"],
     options: &[&[CONFIG], COMMON],
     subcommands: &[],
-    notes: "The defaults are the outage endpoint and its recipient. Put -- before a recipient that starts with a dash.\n\
+    notes: "Without arguments, the test goes to the service and recipient that are notified of cluster outages.\n\
+            Put -- before a recipient that starts with a dash.\n\
             Exit codes: 0 accepted from every server, 1 failed at some server, 2 usage error, 3 no server reachable.",
     misuse: 2,
 };

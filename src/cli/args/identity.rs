@@ -7,7 +7,7 @@ use super::{CONFIG, Matches, Opt, Table, UsageError, bench};
 
 pub(super) static TEST_SSO: Table = Table {
     name: "syncnetctl test-sso",
-    summary: "Test single sign-on, and list the addresses to register",
+    summary: "Test single sign-on, and list the redirect URLs for the provider",
     usage: &["[OPTIONS]"],
     options: &[&[CONFIG], bench::COMMON],
     subcommands: &[],
@@ -17,12 +17,12 @@ pub(super) static TEST_SSO: Table = Table {
 
 pub(super) static SYNC: Table = Table {
     name: "syncnetctl user sync",
-    summary: "Suspend the sign-on accounts that a list of users lacks",
+    summary: "Suspend single sign-on users who are not listed in a file",
     usage: &["[OPTIONS] FILE"],
     options: &[
         &[
             Opt::flag("dry-run", "Only list what would change"),
-            Opt::flag("force", "Suspend more than two accounts and 10% of the linked ones"),
+            Opt::flag("force", "Proceed even if that suspends over two accounts and over 10% of single sign-on users"),
             Opt::flag("strict", "Also fail while an active account does not use single sign-on"),
             Opt::value("except", "NAME", "Do not report this account for lacking single sign-on (repeatable)"),
             Opt::flag("keep-bots", "Hand suspended users' bots to the team, so that they keep posting"),
@@ -32,13 +32,14 @@ pub(super) static SYNC: Table = Table {
         bench::COMMON,
     ],
     subcommands: &[],
-    notes: "FILE, or - for stdin, has all active users:\n\
+    notes: "FILE, or - for stdin, must list all of the identity provider's active users in this form:\n\
             {\"issuer\": URL, \"users\": [{\"subject\": ID, \"admin\": true}, ...]}\n\
-            Without \"admin\", a role stays unchanged.",
+            If a user's entry in the file has no \"admin\" field, that user's role stays unchanged.",
     misuse: 2,
 };
 
-const KEEP_ACCESS: Opt = Opt::flag("keep-access", "Keep the logins, tokens and role from the earlier single sign-on");
+const KEEP_ACCESS: Opt =
+    Opt::flag("keep-access", "Keep the logins, tokens and role that the account has gained through single sign-on");
 
 pub(super) static LINK: Table = Table {
     name: "syncnetctl user link",
@@ -46,13 +47,13 @@ pub(super) static LINK: Table = Table {
     usage: &["[OPTIONS] NAME SUBJECT"],
     options: &[&[KEEP_ACCESS, AS_JSON, CONFIG], bench::COMMON],
     subcommands: &[],
-    notes: "Replacing another subject of the same issuer ends what that link has granted.",
+    notes: "Linking to a different user ID at the same provider revokes the access gained with the old ID.",
     misuse: 2,
 };
 
 pub(super) static UNLINK: Table = Table {
     name: "syncnetctl user unlink",
-    summary: "Remove an account's link, and end what it has granted",
+    summary: "Disconnect an account from single sign-on, and revoke the access it gave",
     usage: &["[OPTIONS] NAME"],
     options: &[&[KEEP_ACCESS, AS_JSON, CONFIG], bench::COMMON],
     subcommands: &[],
@@ -62,14 +63,14 @@ pub(super) static UNLINK: Table = Table {
 
 pub(super) static EMERGENCY: Table = Table {
     name: "syncnetctl user emergency",
-    summary: "Name an account that keeps its password when passwords are off",
+    summary: "Let an account use a password when single sign-on is required",
     usage: &["[OPTIONS] [NAME]"],
     options: &[
         &[Opt::flag("remove", "Make the emergency account an ordinary account again"), AS_JSON, CONFIG],
         bench::COMMON,
     ],
     subcommands: &[],
-    notes: "Without NAME, it lists the emergency accounts.\n\
+    notes: "Without NAME, the command lists the accounts that may use a password when single sign-on is required.\n\
             To turn passwords off, run `syncnetctl config set chat.passwords false`.",
     misuse: 2,
 };

@@ -25,7 +25,10 @@ pub(super) static MEMBER: Table = Table {
         "set-address [OPTIONS] ID HOST",
     ],
     options: &[
-        &[Opt::flag(ACCEPT_FILE_LOSS, "List and give up the files that no connected server has, instead of waiting")],
+        &[Opt::flag(
+            ACCEPT_FILE_LOSS,
+            "Do not wait for uploads that only unreachable servers have; list them and accept the loss",
+        )],
         OPTIONS,
         COMMON,
     ],
@@ -33,7 +36,7 @@ pub(super) static MEMBER: Table = Table {
         ("list", "Show the role, address and lag of each server"),
         ("remove", "Remove servers, and wait until it is safe to switch them off"),
         ("replace", "Replace the server OLD with the server NEW in one step"),
-        ("promote", "Let new servers or replicas vote, once they have the data"),
+        ("promote", "Make servers count toward the majority once they have all data"),
         ("set-address", "Change the address of a server"),
     ],
     notes: "To add a server, start it with `syncnetd --join HOST:PORT`.\n\
@@ -48,11 +51,15 @@ pub(super) static SET_ADDRESS: Table = Table {
     usage: &["[OPTIONS] ID HOST"],
     options: &[
         &[
-            Opt::value("client-port", "PORT", "Port for native clients"),
+            Opt::value("client-port", "PORT", "Port for the syncnet and syncnetctl programs"),
             Opt::value("http-port", "PORT", "Port for HTTP and the web UI, or none"),
             Opt::value("heartbeat-port", "PORT", "UDP port for heartbeats"),
             Opt::value("peer-port", "PORT", "Port for the other servers"),
-            Opt::value("public-client", "ADDR", "HOST[:PORT] that native clients connect to, or none"),
+            Opt::value(
+                "public-client",
+                "ADDR",
+                "Public HOST[:PORT] for the syncnet and syncnetctl programs; none removes it",
+            ),
             Opt::value("public-http", "ADDR", "HOST[:PORT] that HTTP clients connect to, or none"),
         ],
         OPTIONS,

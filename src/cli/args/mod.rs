@@ -74,7 +74,11 @@ const TLS: Opt =
 
 const CONFIG: Opt = Opt::value("config", "FILE", "Cluster configuration; its secret authenticates you as the operator");
 
-const SERVER_ID: Opt = Opt::value("server-id", "ID", "This machine's server [default: found by host name or address]");
+const SERVER_ID: Opt = Opt::value(
+    "server-id",
+    "ID",
+    "ID of the server that runs on this machine [default: found by host name or address]",
+);
 
 /// Options shared by all `syncnet` subcommands.
 const CLIENT_OPTIONS: &[Opt] = &[

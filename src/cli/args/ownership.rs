@@ -6,26 +6,30 @@ use crate::util::quantity::{DAY_MS, duration_ms};
 
 pub(super) const AS_JSON: Opt = Opt::flag("json", "Print one JSON object per line");
 const HANDOVER: &[Opt] = &[
-    Opt::flag("keep-bots", "Adopt the account's bots for the team, so that they keep posting"),
-    Opt::value("successor", "NAME", "Give NAME the account's on-call duties (implies --pass-rooms)"),
+    Opt::flag("keep-bots", "Keep the account's bots posting, as shared bots that the administrators manage"),
+    Opt::value(
+        "successor",
+        "NAME",
+        "Give NAME the account's on-call shifts, and the rooms that only this account owns",
+    ),
     Opt::flag("pass-rooms", "Pass the rooms that only this account owns to another member"),
-    Opt::flag("revoke-keys", "Revoke the account's logins and tokens, and team tokens that it has received"),
-    Opt::flag("dry-run", "Only list what would stop or be handed over"),
+    Opt::flag("revoke-keys", "Revoke the account's logins and tokens, and the shared tools' tokens that it was given"),
+    Opt::flag("dry-run", "Only list the bots, rooms and on-call shifts that would be affected; change nothing"),
 ];
 
 pub(super) static SUSPEND: Table = Table {
     name: "syncnetctl user suspend",
-    summary: "Block an account until it is restored, and list what stops",
+    summary: "Block an account until restored, and list the affected bots and shifts",
     usage: &["[OPTIONS] NAME"],
     options: &[HANDOVER, &[AS_JSON, CONFIG], bench::COMMON],
     subcommands: &[],
-    notes: "The options also work on an account that is already suspended.",
+    notes: "You can hand over bots, rooms and on-call shifts even if the account is already suspended.",
     misuse: 2,
 };
 
 pub(super) static DELETE: Table = Table {
     name: "syncnetctl user delete",
-    summary: "Delete an account, release its name, and list what stops",
+    summary: "Delete an account, free its name, and list the affected bots and shifts",
     ..SUSPEND
 };
 
@@ -41,15 +45,23 @@ pub(super) static INTEGRATION: Table = Table {
     ],
     options: &[
         &[
-            Opt::value("room", "ROOM", "For add: restrict the token to ROOM (repeatable)"),
-            Opt::value("overlap", "DURATION", "For rotate: how long the old token still works [default: 24h]"),
+            Opt::value(
+                "room",
+                "ROOM",
+                "With `integration add`: let the new tool's token post only in ROOM (repeatable)",
+            ),
+            Opt::value(
+                "overlap",
+                "DURATION",
+                "With `integration rotate`: how long the old token still works [default: 24h]",
+            ),
             AS_JSON,
             CONFIG,
         ],
         bench::COMMON,
     ],
     subcommands: &[
-        ("list", "List team integrations, personal bots and rejected tokens"),
+        ("list", "List shared and personal bots, and tokens that failed to post"),
         ("add", "Create a team integration or another token, and print it once"),
         ("adopt", "Make a personal bot a team integration, keeping its tokens"),
         ("rotate", "Replace a token, and print the new one once"),

@@ -14,19 +14,29 @@ pub static RESTORE: Table = Table {
         Opt::value("from", "DIR", "The backup or data directory to read"),
         Opt::flag("take-over", "Go on with this server alone; what only the others have stored is lost"),
         Opt::flag("dry-run", "Print what would be lost and undone, and change nothing"),
-        Opt::flag("force", "Take over even if other servers still seem to be running"),
-        Opt::flag("skip-history", "Take over without the oldest messages if a second copy of the log does not fit"),
-        Opt::flag("keep-credentials", "Keep all keys, tokens, passwords and invitations of the source"),
-        Opt::flag("revoke-credentials", "Revoke all keys, tokens, passwords and invitations"),
+        Opt::flag("force", "With --take-over: continue on this server alone even if others seem to be running"),
+        Opt::flag(
+            "skip-history",
+            "With --take-over: drop the oldest messages if the disk cannot hold a copy of them all",
+        ),
+        Opt::flag(
+            "keep-credentials",
+            "Keep all logins, tokens, passwords and invitations that are in the restored data",
+        ),
+        Opt::flag("revoke-credentials", "Revoke all logins, tokens, passwords and invitations"),
         Opt::value("config", "FILE", "Configuration of the new server [default: as for syncnetd]"),
         SERVER_ID,
         Opt::value("data-dir", "DIR", "New, empty data directory [default: as for syncnetd]"),
         Opt::value("until", "TIME", "Leave out everything after TIME, such as 02:10, 2026-12-20T02:10 or 10m"),
-        Opt::flag("skip-corrupt", "Continue from the checkpoint after a corrupt record, without the older messages"),
+        Opt::flag(
+            "skip-corrupt",
+            "If the data is corrupt, restore from the next intact snapshot on, losing older messages",
+        ),
         Opt::flag("json", "Print one JSON object"),
     ]],
     subcommands: &[],
-    notes: "Without --take-over, stop all servers of the old cluster first. The source is never modified.\n\
+    notes: "Before you restore with --from, stop all servers of the cluster that you are replacing.\n\
+            The source is never modified.\n\
             Exit codes: 0 success, 1 failure, 2 usage error.",
     misuse: 2,
 };

@@ -12,26 +12,32 @@ const OWN_SERVER: &[Opt] = &[
 
 pub(super) static RETIRE: Table = Table {
     name: "syncnetctl retire",
-    summary: "Keep this server stopped, because another cluster replaces its own",
+    summary: "Stop this server from running after the cluster was rebuilt",
     usage: &["[--undo] [OPTIONS]"],
     options: &[
         &[
-            Opt::flag("undo", "Let the server run again; stop the other cluster first"),
-            Opt::flag("force", "Act even if that could leave two working clusters, or none"),
+            Opt::flag("undo", "Let the server run in its original cluster again; stop the rebuilt cluster first"),
+            Opt::flag(
+                "force",
+                "Skip the check that exactly one of the original and the rebuilt cluster will be running",
+            ),
         ],
         OWN_SERVER,
     ],
     subcommands: &[],
-    notes: "No data is changed. Afterwards, `syncnetctl rejoin` adds the server to the other cluster.\n\
+    notes: "No data is changed. To add the stopped server to the rebuilt cluster, run `syncnetctl rejoin`.\n\
             Exit codes: 0 success, 1 failure, 2 usage error.",
     misuse: 2,
 };
 
 pub(super) static REJOIN: Table = Table {
     name: "syncnetctl rejoin",
-    summary: "Set this machine's data aside, and join the cluster that has taken over",
+    summary: "Join the rebuilt cluster, and archive this server's old data",
     usage: &["[OPTIONS]"],
-    options: &[&[Opt::flag("dry-run", "Print what would be set aside, and change nothing")], OWN_SERVER],
+    options: &[
+        &[Opt::flag("dry-run", "Print which of this server's data would be archived, and change nothing")],
+        OWN_SERVER,
+    ],
     subcommands: &[],
     notes: "Nothing is merged or deleted.\nExit codes: 0 success, 1 failure, 2 usage error.",
     misuse: 2,

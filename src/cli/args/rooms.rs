@@ -7,7 +7,8 @@ use crate::types::{RoomId, ServerId};
 
 const OPTIONS: &[&[Opt]] = &[&[Opt::flag("json", "Print one JSON object per room"), CONFIG_FILE], COMMON];
 const NOTES: &str = "A private room is only visible with the token or login of one of its members.\n\
-    The exit codes are those of syncnet. An aborted move or deletion exits with 1, and can be repeated.";
+    The exit codes are those of syncnet.\n\
+            If `room move` or `room delete` cannot be completed, it exits with 1, and you can run it again.";
 
 /// `syncnetctl room`, which requires a subcommand.
 pub static ROOM: Table = Table {
@@ -16,8 +17,8 @@ pub static ROOM: Table = Table {
     usage: &["list [OPTIONS]", "move [OPTIONS] ROOM SERVER", "delete [OPTIONS] ROOM"],
     options: OPTIONS,
     subcommands: &[
-        ("list", "Show which server orders the messages of each room"),
-        ("move", "Make another server the home of a room"),
+        ("list", "List the rooms, and the server that numbers each one's messages"),
+        ("move", "Choose the server that numbers a room's new messages"),
         ("delete", "Delete a room with all its messages and files"),
     ],
     notes: NOTES,
@@ -27,7 +28,7 @@ pub static ROOM: Table = Table {
 /// `syncnetctl room list`.
 pub static LIST: Table = Table {
     name: "syncnetctl room list",
-    summary: "Show which server orders the messages of each room",
+    summary: "List the rooms, and the server that numbers each one's messages",
     usage: &["[OPTIONS]"],
     subcommands: &[],
     ..ROOM
@@ -36,7 +37,7 @@ pub static LIST: Table = Table {
 /// `syncnetctl room move`.
 pub static MOVE: Table = Table {
     name: "syncnetctl room move",
-    summary: "Make another server the home of a room; needs ordering = \"home\"",
+    summary: "Choose the server that numbers a room's messages (if ordering = \"home\")",
     usage: &["[OPTIONS] ROOM SERVER"],
     ..LIST
 };

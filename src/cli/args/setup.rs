@@ -12,7 +12,7 @@ use crate::config::JoinOptions;
 /// `syncnetctl init`.
 pub static INIT: Table = Table {
     name: "syncnetctl init",
-    summary: "Create the configuration, secret and certificates of a closed TLS cluster",
+    summary: "Create the files for a new cluster that requires TLS and a login",
     usage: &["--out DIR [OPTIONS] HOST..."],
     options: &[&[
         Opt::value("out", "DIR", "Directory for the new files"),
@@ -23,7 +23,10 @@ pub static INIT: Table = Table {
         Opt::value("port", "PORT", "Client port; HTTP, heartbeats and peers use PORT+10, +20 and +30 [default: 8000]"),
         Opt::value("http-port", "PORT", "HTTP port, such as 443 [default: the client port + 10]"),
         Opt::value("web-push", "CONTACT", "Enable Web Push, with an email address or HTTPS URL for the push services"),
-        Opt::flag("multicast", "Send heartbeats by IPv4 multicast; all hosts must be on one network that delivers it"),
+        Opt::flag(
+            "multicast",
+            "Let the servers check on each other by IPv4 multicast, which their network must deliver",
+        ),
     ]],
     subcommands: &[],
     notes: "Each HOST is the IP address or DNS name of one server. Existing files are never replaced.\n\

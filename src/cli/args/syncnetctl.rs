@@ -31,28 +31,28 @@ pub static MAIN: Table = Table {
         ("check", "Run a health check for monitoring systems: one line with status, cause and metrics"),
         ("ready", "Check whether the server on this machine can serve clients"),
         ("watch", "Show cluster status and refresh it periodically"),
-        ("alert", "List, take, release or close open alerts"),
+        ("alert", "List, acknowledge or close open alerts"),
         ("monitor", "List or change job monitors"),
         ("oncall", "Show or change who is on call"),
         ("test-endpoint", "Send a test to a paging service from every server"),
-        ("test-sso", "Test single sign-on, and list the addresses to register"),
+        ("test-sso", "Test single sign-on, and list the redirect URLs for the provider"),
         ("user", "Manage user accounts"),
         ("invite", "Manage invitations for new accounts"),
         ("integration", "Manage the tools that post for the team"),
-        ("token", "Manage an account's login keys and tokens"),
+        ("token", "Manage an account's logins and tokens"),
         ("ban", "Block connections from IP addresses or networks"),
         ("audit", "Show the audit log"),
         ("room", "List, move or delete rooms"),
-        ("lead", "Transfer leadership to another server"),
+        ("lead", "Choose the server that coordinates the cluster (its leader)"),
         ("member", "List and change the servers of the cluster"),
         ("config", "Show or change cluster-wide settings"),
         ("reset-time", "Set the cluster's time back from the future"),
         ("backup", "Create, verify or prune a backup"),
         ("restore", "Create a new cluster from a backup or a surviving data directory"),
-        ("retire", "Keep this server stopped, because another cluster replaces its own"),
-        ("rejoin", "Set this machine's data aside, and join the cluster that has taken over"),
+        ("retire", "Stop this server from running after the cluster was rebuilt"),
+        ("rejoin", "Join the rebuilt cluster, and archive this server's old data"),
         ("log", "Inspect a server's data directory"),
-        ("init", "Create the configuration, secret and certificates of a closed TLS cluster"),
+        ("init", "Create the files for a new cluster that requires TLS and a login"),
         ("install", "Install a server's files on this machine and start it"),
         ("secret", "Create a cluster secret"),
         ("cert", "Create or renew TLS certificates"),
@@ -130,19 +130,21 @@ pub static WATCH: Table = Table {
         COMMON,
     ],
     subcommands: &[],
-    notes: "On a terminal, it is a dashboard, which q or Ctrl-C closes. Otherwise, each change is printed as a line.",
+    notes: "On a terminal, it is a dashboard, which q or Ctrl-C closes.\n\
+            In a pipe or a file, each change of the cluster's status is printed as a line.",
     misuse: 2,
 };
 
 /// `syncnetctl lead`.
 pub static LEAD: Table = Table {
     name: "syncnetctl lead",
-    summary: "Transfer leadership to another server",
+    summary: "Choose the server that coordinates the cluster (its leader)",
     usage: &["[OPTIONS] SERVER"],
     options: &[&[CONFIG], COMMON],
     subcommands: &[],
-    notes: "Writes pause for a few milliseconds. With leader = \"preferred\", leadership moves back after a minute.\n\
-            Exit codes: 0 SERVER is the leader, 1 request rejected, 2 usage error, 3 no server reachable.",
+    notes: "Writes pause for a few milliseconds.\n\
+            With the setting leader = \"preferred\", the highest-ranked server takes charge again after a minute.\n\
+            Exit codes: 0 SERVER is now in charge, 1 request rejected, 2 usage error, 3 no server reachable.",
     misuse: 2,
 };
 
@@ -152,7 +154,8 @@ pub(super) static RESET_TIME: Table = Table {
     usage: &["[--force] [OPTIONS]"],
     options: &[&[Opt::flag("force", "Confirm that the servers' clocks are correct"), CONFIG], COMMON],
     subcommands: &[],
-    notes: "Without --force, it only prints what it would do. The exit codes are those of syncnet.",
+    notes: "Without --force, the time is not reset, and the command only describes the reset.\n\
+            The exit codes are those of syncnet.",
     misuse: 2,
 };
 
@@ -187,8 +190,8 @@ pub static DUMP: Table = Table {
     usage: &["[--json] [--from INDEX] [--to INDEX] DIR"],
     options: &[&[
         AS_JSON,
-        Opt::value("from", "INDEX", "Start at this log index and print only log entries"),
-        Opt::value("to", "INDEX", "Stop at this log index and print only log entries"),
+        Opt::value("from", "INDEX", "Start at stored change number INDEX, and omit the server's bookkeeping records"),
+        Opt::value("to", "INDEX", "Stop at stored change number INDEX, and omit the server's bookkeeping records"),
     ]],
     subcommands: &[],
     notes: "Exit codes: 0 printed (even if records are corrupt), 1 corrupt identity file, 2 usage error, 3 read \
@@ -207,8 +210,12 @@ pub static CERT: Table = Table {
             "FILE",
             "Cluster configuration [default: conf/cluster.toml, or /etc/syncnet/cluster.toml]",
         ),
-        Opt::value("out", "DIR", "Directory for the files [default: tls next to the configuration, or that of init]"),
-        Opt::flag("next-key", "Create the next server key and announce it to clients"),
+        Opt::value(
+            "out",
+            "DIR",
+            "Output directory [default: tls/ beside the configuration, or where `init` put the files]",
+        ),
+        Opt::flag("next-key", "Create a future TLS private key, so that clients learn to trust it before you switch"),
         Opt::flag("rotate-key", "Switch to the server key that --next-key has created"),
         Opt::flag("json", "Print one JSON object"),
     ]],

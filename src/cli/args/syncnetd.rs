@@ -15,7 +15,8 @@ released_paths!(cli::args::syncnetd);
 
 pub(super) const JOIN: Opt =
     Opt::value("join", "HOST[:PORT]", "Join the cluster of the member at this client address (repeatable)");
-pub(super) const REPLICA: Opt = Opt::flag("replica", "With --join: serve clients, but do not vote");
+pub(super) const REPLICA: Opt =
+    Opt::flag("replica", "With --join: be an extra copy that serves clients but does not count toward a majority");
 
 /// The options of `syncnetd`.
 pub static TABLE: Table = Table {
@@ -36,8 +37,8 @@ pub static TABLE: Table = Table {
         Opt::value("data-dir", "DIR", "Data directory [default: data/ID; /var/lib/syncnet/ID with the system config]"),
         JOIN,
         REPLICA,
-        Opt::flag("allow-second-cluster", "Start after a restore even if the old cluster still has a quorum"),
-        Opt::flag("init", "If there is no configuration, create one for a single closed server in ./conf"),
+        Opt::flag("allow-second-cluster", "Start with restored data even if the original cluster is still working"),
+        Opt::flag("init", "If there is no configuration, create one in ./conf for one server that requires a login"),
         Opt::flag("check-config", "Validate the configuration and exit"),
         Opt::value("log-level", "LEVEL", "Log level: error, warn, info, debug or trace [default: info]"),
         Opt::value("log-file", "FILE", "Write the log to FILE [default: stderr]"),

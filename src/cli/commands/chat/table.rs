@@ -50,11 +50,11 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
     command("users", "", "List the users who have an account").in_web_ui("", "List all users"),
     command("who", "[ROOM]", "List the users in a room"),
     command("whereami", "", "Show your name, room and server"),
-    command("history", "[N|#N]", "Show N messages, or those near #N; /history more goes back")
-        .in_web_ui("[N|#N]", "Go back N messages (default: 20), or to number N"),
+    command("history", "[N|#N]", "Show the last N messages, or those near message number #N")
+        .in_web_ui("[N|#N]", "Go back N messages (default: 20), or with #N to message number N"),
     command("since", "[TIME]", "Show unread messages, or all since TIME (10m, 4:00)")
         .in_web_ui("[TIME]", "Go to the first unread message, or to a time such as 10m or 4:00"),
-    command("search", "WORDS", "Search; filter by from:ann in:ops after:10m before:02:10")
+    command("search", "WORDS", "Search messages; filter with from:, in:, after:, before:")
         .in_web_ui("WORDS", "Search all rooms"),
     command("msg", "NAME [TEXT]", "Send a direct message; without TEXT, open the conversation")
         .in_web_ui("NAME[,NAME] [TEXT]", "Send a direct message; without TEXT, open the conversation"),
@@ -69,54 +69,64 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
     command("unpin", "[WORDS]", "Unpin a message"),
     command("pins", "", "List the room's pinned messages"),
     command("react", "EMOJI [WORDS]", "Add or remove a reaction"),
-    command("remind", "TIME [WORDS]", "Repeat a message every TIME until it is taken")
-        .in_web_ui("TIME [WORDS]", "Repeat a message every TIME (1m to 24h) until it is taken"),
+    command("remind", "TIME [WORDS]", "Repeat a message every TIME until someone acknowledges it").in_web_ui(
+        "TIME [WORDS]",
+        "Repeat the message that contains WORDS every TIME (1m to 24h) until it is acknowledged",
+    ),
     command("upload", "PATH [TEXT]", "Post a file; quote a PATH that has spaces")
         .in_web_ui("", "Choose files to attach"),
     command("download", "[N] [DIR]", "Save file number N, or the last one shown")
         .in_web_ui("[WORDS]", "Save the last file, or the one whose name contains WORDS"),
     command("cancel", "", "Cancel your uploads and downloads"),
-    command("files", "[ACTION]", "List your files; ACTION is more, or delete ID")
+    command("files", "[ACTION]", "List your uploads, or delete one with /files delete ID")
         .in_web_ui("", "List and delete your files"),
     command("alerts", "", "List the open alerts of all rooms")
-        .in_web_ui("", "List the open alerts of all rooms, with numbers"),
-    command("take", "[N|WORDS]", "Take an alert or a message; /take 1 8h snoozes an alert")
-        .in_web_ui("[N|WORDS] [TIME]", "Take an alert or a message; with a TIME such as 8h, snooze an alert"),
-    command("ack", "[N|WORDS]", "Same as /take").in_web_ui("[N|WORDS] [TIME]", "Same as /take"),
-    command("release", "[N|WORDS]", "Give back an alert that you took, so that it pages again"),
-    command("done", "[N|WORDS]", "Mark an alert or a message as done"),
+        .in_web_ui("", "List the open alerts of all rooms, numbered for use in other commands"),
+    command("take", "[N|WORDS]", "Acknowledge alert N, or the alert or message with WORDS").in_web_ui(
+        "[N|WORDS] [TIME]",
+        "Acknowledge alert N, or the alert or message with WORDS; a TIME such as 8h snoozes it",
+    ),
+    command("ack", "[N|WORDS]", "Acknowledge an alert or a message; same as /take")
+        .in_web_ui("[N|WORDS] [TIME]", "Acknowledge an alert or a message, as /take does"),
+    command("release", "[N|WORDS]", "Undo your acknowledgment, so that an alert pages again"),
+    command("done", "[N|WORDS]", "Mark alert N, or the alert or message with WORDS, as done"),
     command("settle", "[N|WORDS]", "Same as /done"),
     command("done-all", "ROOM", "Mark all open alerts of a room as done"),
     command("inbox", "", "Show your latest mentions, direct messages and alerts").in_web_ui("", "Open your inbox"),
-    command("notify", "[LEVEL]", "Choose what notifies: all, mentions, left, muted, default")
-        .in_web_ui("[all|mentions|muted|left|default]", "Show or set the room’s notification level"),
-    command("mute", "", "Silence the room, and hide it while you are elsewhere").in_web_ui("", "Same as /notify muted"),
-    command("unmute", "", "Undo /mute; same as /notify default").in_web_ui("", "Same as /notify default"),
-    command("escalate", "TIME NAME", "Escalate untaken alerts: 5m ann, 15m bob, repeat 15m; off")
-        .in_web_ui("[TIME NAME...|off]", "Show or set who is notified of untaken alerts: 5m ann, 15m bob, repeat 15m"),
+    command("notify", "[LEVEL]", "Choose which messages notify you, as in /notify mentions").in_web_ui(
+        "[all|mentions|muted|left|default]",
+        "Choose which of the room’s messages notify you; left means only mentions of your name",
+    ),
+    command("mute", "", "Silence the room, and hide it while you are in another")
+        .in_web_ui("", "Silence the room, as /notify muted does"),
+    command("unmute", "", "Undo /mute; same as /notify default").in_web_ui("", "Undo /mute, as /notify default does"),
+    command("escalate", "TIME NAME", "Page NAME if no one acknowledges an alert within TIME").in_web_ui(
+        "[TIME NAME...|off]",
+        "Show or set who is paged if no one acknowledges an alert, as in /escalate 5m ann, 15m bob",
+    ),
     command("oncall", "[NAME...]", "Show or replace the users on call; /oncall off clears it")
         .in_web_ui("[NAME...|off]", "Show or set whom @oncall notifies in the room"),
-    command("rotation", "[NAME...]", "Show or set the shifts: ann bob weekly mon 09:00; off").in_web_ui(
+    command("rotation", "[NAME...]", "Set on-call turns, as in /rotation ann bob daily 09:00").in_web_ui(
         "[NAME... weekly DAY TIME [ZONE]|NAME... daily TIME [ZONE]|off]",
-        "Show the shifts, or set who is on call in turn: ann bob weekly mon 09:00",
+        "Show or set who is on call in turn, as in /rotation ann bob weekly mon 09:00",
     ),
-    command("override", "NAME TIMES", "Swap a shift: bob on sat; bob from 6pm to 9am; remove N").in_web_ui(
+    command("override", "NAME TIMES", "Put NAME on call for a while, as in /override bob on sat").in_web_ui(
         "NAME... on DAY|NAME... [from TIME] to TIME|remove N",
-        "Put users on call for a while in place of the rotation: bob on sat",
+        "Put users on call in place of the scheduled user, as in /override bob on sat",
     ),
-    command("paging", "[ACTION]", "Show or set which alerts ring, and when taken ones repeat").in_web_ui(
+    command("paging", "[ACTION]", "Set which alerts ring, and when acknowledgments expire").in_web_ui(
         "[threshold N|take TIME|take off]",
-        "Show or set which alerts ring phones, and how long a taken one is quiet",
+        "Show or set which alerts ring, and when acknowledgments expire",
     ),
     command("destinations", "", "List where your inbox is sent, with the last results"),
-    command("destination", "ACTION", "Add, test or remove a phone; type it alone for the options").in_web_ui(
+    command("destination", "ACTION", "Add, test or remove a phone or service that notifies you").in_web_ui(
         "add ENDPOINT [RECIPIENT] [duty] [take] [resolved] [priority N]|test N [emergency]|remove N",
-        "Change or test a destination",
+        "Add, test or remove a phone or service that gets your notifications",
     ),
     command("monitors", "", "List the job monitors of all rooms"),
-    command("monitor", "NAME ACTION", "Watch a job: give its period, or pause, resume or remove").in_web_ui(
+    command("monitor", "NAME ACTION", "Alert if job NAME is late, as in /monitor backup 24h").in_web_ui(
         "NAME EVERY [GRACE]|CRON [ZONE] [GRACE]|pause|resume|remove|senders USER...",
-        "Create or change a job monitor, as in /monitor backup 24h or /monitor backup 0 3 * * 1-5",
+        "Get an alert if a job is late, as in /monitor backup 24h or /monitor backup 0 3 * * 1-5",
     ),
     command("topic", "[TEXT]", "Show or set the room's topic"),
     command("invite", "NAME", "Add a user to the room"),
@@ -125,8 +135,8 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
     command("remove", "NAME", "Remove a user from the room"),
     command("rename", "ROOM", "Rename the room"),
     command("archive", "", "Make the current room read-only"),
-    command("reopen", "[WORDS]", "Reopen the done alert with WORDS, or the archived room")
-        .in_web_ui("[WORDS]", "Reopen the done alert that contains WORDS; without WORDS, the archived room"),
+    command("reopen", "[WORDS]", "Unarchive the room, or reopen the alert containing WORDS")
+        .in_web_ui("[WORDS]", "Reopen the closed alert that contains WORDS, or without WORDS, unarchive the room"),
     command("delete", "ROOM", "Delete the room and all its messages")
         .in_web_ui("ROOM", "Delete the open room and all its messages"),
     command("name", "NAME", "Change your name"),
@@ -135,7 +145,7 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
     command("status", "", "Show server status").in_web_ui("", "Open the cluster view"),
     command("help", "[COMMAND|all]", "Show an overview, one command, or all commands")
         .in_web_ui("[COMMAND]", "List the commands, or describe one"),
-    command("quit", "", "Exit (or press Ctrl-D, or Ctrl-C twice)").in_web_ui("", "Explain how to quit"),
+    command("quit", "", "Exit (or press Ctrl-D, or Ctrl-C twice)").in_web_ui("", "See how to leave the web UI"),
 ];
 
 /// The last entry of `/help`.
@@ -163,10 +173,10 @@ pub(crate) const ALIASES: [(&str, &str); 14] = [
 pub(crate) const GROUPS: [(&str, &str, &str); 9] = [
     ("create", "Rooms", "/join ops"),
     ("history", "History", "/search disk in:ops after:2h"),
-    ("msg", "Messages", "/reply-to deploy it is done"),
+    ("msg", "Messages", "/reply the deploy is done"),
     ("upload", "Files", "/download"),
     ("alerts", "Alerts", "/take disk"),
-    ("inbox", "Notifications", "/escalate 5m ann, 15m bob"),
+    ("inbox", "Notifications", "/oncall ann bob"),
     ("monitors", "Job monitors", "/monitor backup 24h 1h"),
     ("topic", "Room settings", "/set bob moderator"),
     ("name", "Other", "/help remind"),
