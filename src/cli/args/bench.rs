@@ -29,7 +29,7 @@ pub static BENCH: Table = Table {
     subcommands: &[
         ("publish", "Measure message throughput, latency and CPU time"),
         ("fanout", "Measure delivery to many readers of one room"),
-        ("failover", "Measure how long posting stalls when the server in charge fails"),
+        ("failover", "Measure how long posting stalls when the cluster's leader fails"),
         ("idle", "Measure the cost of idle connections"),
     ],
     notes: "Messages are posted with your login or token to rooms named bench-…, and remain in the log.",
@@ -87,7 +87,7 @@ pub static FANOUT: Table = Table {
 /// `syncnetctl bench failover`.
 pub static FAILOVER: Table = Table {
     name: "syncnetctl bench failover",
-    summary: "Measure how long posting stalls when the server in charge fails",
+    summary: "Measure how long posting stalls when the cluster's leader fails",
     usage: &["[--runs N] [--hang] [--at-leader] [OPTIONS]", "-s HOST:PORT [--seconds SECS] [OPTIONS]"],
     options: &[
         &[

@@ -12,27 +12,24 @@ const OWN_SERVER: &[Opt] = &[
 
 pub(super) static RETIRE: Table = Table {
     name: "syncnetctl retire",
-    summary: "Stop this server from running after the cluster was rebuilt",
+    summary: "Keep this server stopped, because another server has taken over",
     usage: &["[--undo] [OPTIONS]"],
     options: &[
         &[
-            Opt::flag("undo", "Let the server run in its original cluster again; stop the rebuilt cluster first"),
-            Opt::flag(
-                "force",
-                "Skip the check that exactly one of the original and the rebuilt cluster will be running",
-            ),
+            Opt::flag("undo", "Let the server run in its original cluster again; stop the server that took over first"),
+            Opt::flag("force", "Skip the check that exactly one of the original and the new cluster will be running"),
         ],
         OWN_SERVER,
     ],
     subcommands: &[],
-    notes: "No data is changed. To add the stopped server to the rebuilt cluster, run `syncnetctl rejoin`.\n\
+    notes: "No data is changed. To add the stopped server to the new cluster, run `syncnetctl rejoin`.\n\
             Exit codes: 0 success, 1 failure, 2 usage error.",
     misuse: 2,
 };
 
 pub(super) static REJOIN: Table = Table {
     name: "syncnetctl rejoin",
-    summary: "Join the rebuilt cluster, and archive this server's old data",
+    summary: "Join the server that has taken over, and set the old data aside",
     usage: &["[OPTIONS]"],
     options: &[
         &[Opt::flag("dry-run", "Print which of this server's data would be archived, and change nothing")],

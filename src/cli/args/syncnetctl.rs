@@ -49,8 +49,8 @@ pub static MAIN: Table = Table {
         ("reset-time", "Set the cluster's time back from the future"),
         ("backup", "Create, verify or prune a backup"),
         ("restore", "Create a new cluster from a backup or a surviving data directory"),
-        ("retire", "Stop this server from running after the cluster was rebuilt"),
-        ("rejoin", "Join the rebuilt cluster, and archive this server's old data"),
+        ("retire", "Keep this server stopped, because another server has taken over"),
+        ("rejoin", "Join the server that has taken over, and set the old data aside"),
         ("log", "Inspect a server's data directory"),
         ("init", "Create the files for a new cluster that requires TLS and a login"),
         ("install", "Install a server's files on this machine and start it"),
@@ -143,8 +143,8 @@ pub static LEAD: Table = Table {
     options: &[&[CONFIG], COMMON],
     subcommands: &[],
     notes: "Writes pause for a few milliseconds.\n\
-            With the setting leader = \"preferred\", the highest-ranked server takes charge again after a minute.\n\
-            Exit codes: 0 SERVER is now in charge, 1 request rejected, 2 usage error, 3 no server reachable.",
+            With the setting leader = \"preferred\", the highest-ranked server leads again after a minute.\n\
+            Exit codes: 0 SERVER is now the leader, 1 request rejected, 2 usage error, 3 no server reachable.",
     misuse: 2,
 };
 

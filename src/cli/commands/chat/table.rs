@@ -50,11 +50,11 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
     command("users", "", "List the users who have an account").in_web_ui("", "List all users"),
     command("who", "[ROOM]", "List the users in a room"),
     command("whereami", "", "Show your name, room and server"),
-    command("history", "[N|#N]", "Show the last N messages, or those near message number #N")
+    command("history", "[N|#N]", "Show N messages, or those near #N; /history more goes back")
         .in_web_ui("[N|#N]", "Go back N messages (default: 20), or with #N to message number N"),
     command("since", "[TIME]", "Show unread messages, or all since TIME (10m, 4:00)")
         .in_web_ui("[TIME]", "Go to the first unread message, or to a time such as 10m or 4:00"),
-    command("search", "WORDS", "Search messages; filter with from:, in:, after:, before:")
+    command("search", "WORDS", "Search messages, as in /search disk in:ops after:2h")
         .in_web_ui("WORDS", "Search all rooms"),
     command("msg", "NAME [TEXT]", "Send a direct message; without TEXT, open the conversation")
         .in_web_ui("NAME[,NAME] [TEXT]", "Send a direct message; without TEXT, open the conversation"),
@@ -82,7 +82,7 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
         .in_web_ui("", "List and delete your files"),
     command("alerts", "", "List the open alerts of all rooms")
         .in_web_ui("", "List the open alerts of all rooms, numbered for use in other commands"),
-    command("take", "[N|WORDS]", "Acknowledge alert N, or the alert or message with WORDS").in_web_ui(
+    command("take", "[N|WORDS]", "Acknowledge an alert or a message; /take 1 8h snoozes one").in_web_ui(
         "[N|WORDS] [TIME]",
         "Acknowledge alert N, or the alert or message with WORDS; a TIME such as 8h snoozes it",
     ),
@@ -93,20 +93,20 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
     command("settle", "[N|WORDS]", "Same as /done"),
     command("done-all", "ROOM", "Mark all open alerts of a room as done"),
     command("inbox", "", "Show your latest mentions, direct messages and alerts").in_web_ui("", "Open your inbox"),
-    command("notify", "[LEVEL]", "Choose which messages notify you, as in /notify mentions").in_web_ui(
+    command("notify", "[LEVEL]", "Set what notifies you: all, mentions, left, muted, default").in_web_ui(
         "[all|mentions|muted|left|default]",
         "Choose which of the room’s messages notify you; left means only mentions of your name",
     ),
     command("mute", "", "Silence the room, and hide it while you are in another")
         .in_web_ui("", "Silence the room, as /notify muted does"),
     command("unmute", "", "Undo /mute; same as /notify default").in_web_ui("", "Undo /mute, as /notify default does"),
-    command("escalate", "TIME NAME", "Page NAME if no one acknowledges an alert within TIME").in_web_ui(
+    command("escalate", "TIME NAME", "Page more users over time, as in /escalate 5m ann, 15m bob").in_web_ui(
         "[TIME NAME...|off]",
         "Show or set who is paged if no one acknowledges an alert, as in /escalate 5m ann, 15m bob",
     ),
     command("oncall", "[NAME...]", "Show or replace the users on call; /oncall off clears it")
         .in_web_ui("[NAME...|off]", "Show or set whom @oncall notifies in the room"),
-    command("rotation", "[NAME...]", "Set on-call turns, as in /rotation ann bob daily 09:00").in_web_ui(
+    command("rotation", "[NAME...]", "Show or set shifts, as in /rotation ann bob daily 09:00").in_web_ui(
         "[NAME... weekly DAY TIME [ZONE]|NAME... daily TIME [ZONE]|off]",
         "Show or set who is on call in turn, as in /rotation ann bob weekly mon 09:00",
     ),
@@ -114,7 +114,7 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
         "NAME... on DAY|NAME... [from TIME] to TIME|remove N",
         "Put users on call in place of the scheduled user, as in /override bob on sat",
     ),
-    command("paging", "[ACTION]", "Set which alerts ring, and when acknowledgments expire").in_web_ui(
+    command("paging", "[ACTION]", "Show or set which alerts ring, as in /paging threshold 4").in_web_ui(
         "[threshold N|take TIME|take off]",
         "Show or set which alerts ring, and when acknowledgments expire",
     ),
@@ -173,7 +173,7 @@ pub(crate) const ALIASES: [(&str, &str); 14] = [
 pub(crate) const GROUPS: [(&str, &str, &str); 9] = [
     ("create", "Rooms", "/join ops"),
     ("history", "History", "/search disk in:ops after:2h"),
-    ("msg", "Messages", "/reply the deploy is done"),
+    ("msg", "Messages", "/reply-to deploy it is done"),
     ("upload", "Files", "/download"),
     ("alerts", "Alerts", "/take disk"),
     ("inbox", "Notifications", "/oncall ann bob"),
