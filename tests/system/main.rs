@@ -36,7 +36,9 @@ fn every_test_file_is_part_of_a_binary() {
         }
         let name = binary.file_name().expect("a name").to_string_lossy();
         assert!(manifest.contains(&format!("path = \"tests/{name}/main.rs\"")), "add {name} to Cargo.toml");
-        for module in list(&binary).filter(|module| *module != main) {
+        let is_source = |path: &std::path::Path| path.extension().is_some_and(|extension| extension == "rs");
+        let is_module = |path: &std::path::Path| !path.is_dir() || list(path).any(|it| is_source(&it));
+        for module in list(&binary).filter(|module| *module != main && is_module(module)) {
             let line = format!("mod {};", module.file_stem().expect("a name").to_string_lossy());
             assert!(read(&main).lines().any(|declared| declared == line), "add `{line}` to {}", main.display());
         }
