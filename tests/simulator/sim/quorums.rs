@@ -168,6 +168,8 @@ struct ServerView {
     directory: DirectoryId,
     term: Term,
     commit: LogIndex,
+    /// The last membership entry that its log had after the previous iteration.
+    last_membership: LogIndex,
     /// Whether its log has unreadable entries.
     has_holes: bool,
     /// The last term in which the server was leader.
@@ -359,7 +361,9 @@ impl QuorumChecker {
             self.check_commit(at, cluster, coverage)?;
         }
         let holes = cluster.holes() > 0;
+        let last_membership = self.directory(at).map(|directory| directory.last_membership_index());
         let view = &mut self.servers[at];
+        view.last_membership = last_membership.unwrap_or_default();
         (view.term, view.commit, view.has_holes) = (term, commit, holes);
         view.recent_links.clear();
         view.recent_links.extend(view.links.iter().map(|(&server, &directory)| (server, directory)));
@@ -413,11 +417,15 @@ impl QuorumChecker {
             ));
         }
         coverage.add("commits by a follower", u64::from(cluster.role() == ReplicaRole::Follower));
+        // A follower can commit, and receive a later membership entry in the same iteration. That entry has no bearing on
+        // the commit: a candidate that has it also has the committed entries, and any other needs the old majority.
+        let is_leader = cluster.role() == ReplicaRole::Leader;
+        let log_end = if is_leader { LOG_END } else { self.servers[at].last_membership.max(commit) };
         let changes = directory.members.range(self.committed.next()..commit).map(|(&index, _)| index);
         for index in changes.chain([commit]) {
             let of = directory.log.get(&index).copied().unwrap_or_default();
             let holds = |held| self.directories.get(&held).is_some_and(|other| other.has_held(index, of));
-            let quorum = directory.quorum(index.previous(), LOG_END);
+            let quorum = directory.quorum(index.previous(), log_end);
             if !quorum.is_met(|_, held| holds(held)) {
                 let members = quorum.0.iter().flat_map(|membership| &membership.members);
                 let holders: BTreeSet<_> = members.filter(|it| holds(it.directory)).map(|it| it.id).collect();
