@@ -27,6 +27,8 @@ enum Wait {
 pub(super) struct WaitingChange {
     wait: Wait,
     problem: Problem,
+    /// The part of the remedy that depends on which servers are connected.
+    return_advice: String,
     /// When it counts as given up, unless it is attempted again.
     until: Tick,
 }
@@ -69,7 +71,10 @@ impl FileService {
         let now = cx.now.tick;
         let until = now.after(limits::WAITING_CHANGE_LIFETIME);
         self.waiting_change.take_if(|known| known.until <= now);
-        if let Some(known) = self.waiting_change.as_mut().filter(|known| known.wait == wait) {
+        // Describing visits every file, so it is repeated only if the text would differ.
+        let return_advice = return_advice(cx);
+        let is_unchanged = |known: &&mut WaitingChange| known.wait == wait && known.return_advice == return_advice;
+        if let Some(known) = self.waiting_change.as_mut().filter(is_unchanged) {
             known.until = until;
             return;
         }
@@ -77,7 +82,7 @@ impl FileService {
         if self.waiting_change.as_ref().is_none_or(|known| known.problem.severity != problem.severity) {
             cx.output.log_event(LogLevel::Info, problem.cause.clone());
         }
-        self.waiting_change = Some(WaitingChange { wait, problem, until });
+        self.waiting_change = Some(WaitingChange { wait, problem, return_advice, until });
     }
 
     pub fn change_problem(&self, view: &View) -> Option<Problem> {
@@ -100,14 +105,7 @@ fn describe(view: &View, change: &MemberChange, wait: Wait) -> Problem {
         }
         Wait::Missing(count) => {
             let ids: Vec<_> = missing_files(view).take(limits::FILE_IDS_SHOWN_MAX).collect();
-            let is_offline = |id: &ServerId| view.cluster.connected_directory(*id).is_none();
-            let offline = Vec::from_iter(view.config.servers.iter().map(|it| it.id).filter(is_offline));
-            let absent = Vec::from_iter(view.absent_former_members());
-            let start: String = [("start", offline), ("rejoin", absent)]
-                .iter()
-                .filter(|(_, servers)| !servers.is_empty())
-                .map(|(verb, servers)| format!("{verb} {}, or ", ServerId::list(servers)))
-                .collect();
+            let start = return_advice(view);
             let remedy = format!(
                 "{start}recover the files as in docs/operate/lost-file.md; to give them up, run `syncnetctl member {} \
                  --accept-file-loss`",
@@ -121,6 +119,18 @@ fn describe(view: &View, change: &MemberChange, wait: Wait) -> Problem {
         }
     };
     Problem::new(CHANGE_WAITING, severity, [], cause, remedy)
+}
+
+/// Returns the advice to bring back the servers that may have a missing file, as the start of a sentence.
+fn return_advice(view: &View) -> String {
+    let is_offline = |id: &ServerId| view.cluster.connected_directory(*id).is_none();
+    let offline = Vec::from_iter(view.config.servers.iter().map(|it| it.id).filter(is_offline));
+    let absent = Vec::from_iter(view.absent_former_members());
+    [("start", offline), ("rejoin", absent)]
+        .iter()
+        .filter(|(_, servers)| !servers.is_empty())
+        .map(|(verb, servers)| format!("{verb} {}, or ", ServerId::list(servers)))
+        .collect()
 }
 
 /// Returns the words after `syncnetctl member` that request a change, or that wait for it.

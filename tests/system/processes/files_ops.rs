@@ -310,8 +310,11 @@ fn a_waiting_removal_follows_a_change_of_leader() {
     let waiting = spawn(cluster.command("syncnetctl", &["member", "remove", "server1", "--config", "cluster.toml"]));
     wait_until("the first leader gives its advice", || waiting.errors().contains("has: start server1, or recover"));
     lead("server2");
+    wait_until("the second leader gives its advice", || {
+        cluster.status(&[]).stdout.contains("start server1, or recover")
+    });
     cluster.launch("server1");
-    wait_until("the second leader gives its advice", || waiting.errors().contains("has: recover the files"));
+    wait_until("the advice follows the server's return", || waiting.errors().contains("has: recover the files"));
 }
 
 #[test]
