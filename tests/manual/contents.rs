@@ -7,9 +7,9 @@ use syncnet::limits;
 use syncnet::protocol::websocket::{self, WebSocketState};
 
 use crate::links::resolve;
-use crate::page::{README, blocks, files_in, pages, read};
+use crate::page::{README, blocks, files_in, pages};
 use crate::support::options::{check_call, tables};
-use crate::support::package_dir;
+use crate::support::{package_dir, read};
 
 const LIMITS: &str = "docs/reference/limits.md";
 /// If a page mentions a path in one of these directories, the path must exist. Other directories are created at run

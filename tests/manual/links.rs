@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use regex_lite::Regex;
 
-use crate::page::{README, files_in, pages, read};
-use crate::support::package_dir;
+use crate::page::{README, files_in, pages};
+use crate::support::{package_dir, read};
 
 const INDEX: &str = "docs/README.md";
 

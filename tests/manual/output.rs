@@ -13,14 +13,17 @@ struct Mask {
     replacement: &'static str,
 }
 
-static MASKS: LazyLock<Vec<Mask>> = LazyLock::new(|| {
+static TIME: LazyLock<Regex> = LazyLock::new(|| {
     let date = format!(r"\d{{4}}-\d\d-\d\dT?|(?:{DAY})\b,?|\d\d? (?:{MONTH})\b(?: \d{{4}})?|(?:{MONTH}) \d\d?\b");
     let moment = format!(r"(?:{date}|\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d| UTC| GMT|\b))");
+    Regex::new(&format!(r"\b{moment}(?: ?{moment})*")).expect("a valid pattern")
+});
+
+static MASKS: LazyLock<Vec<Mask>> = LazyLock::new(|| {
     let duration = r"\d+(?:\.\d+)? ?(?:ms|µs|s|m|min|h|d|(?:second|minute|hour|day)s?)";
     let mask =
         |pattern: &str, replacement| Mask { pattern: Regex::new(pattern).expect("a valid pattern"), replacement };
     vec![
-        mask(&format!(r"\b{moment}(?: ?{moment})*"), "<time>"),
         // An id such as 487d9d4d would also pass for a duration.
         mask(r"\b[0-9a-f]{8,}\b", "<id>"),
         mask(&format!(r"\b{duration}(?: ?{duration})*\b"), "<duration>"),
@@ -51,9 +54,9 @@ fn normalize(text: &str, varies: &[String]) -> String {
     }
     let mask_word = |word: &Captures<'_>| if is_random(&word[0]) { "<id>".to_string() } else { word[0].to_string() };
     // A timestamp in ISO form starts like a long word.
-    text = MASKS[0].pattern.replace_all(&text, MASKS[0].replacement).into_owned();
+    text = TIME.replace_all(&text, "<time>").into_owned();
     text = LONG_WORD.replace_all(&text, mask_word).into_owned();
-    for mask in &MASKS[1..] {
+    for mask in MASKS.iter() {
         text = mask.pattern.replace_all(&text, mask.replacement).into_owned();
     }
     text.replace(' ', "")

@@ -9,10 +9,6 @@ use crate::support::package_dir;
 
 pub const README: &str = "README.md";
 
-pub fn read(path: &str) -> String {
-    fs::read_to_string(package_dir().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
-}
-
 /// Returns the paths of all files below a directory of the package, in order.
 pub fn files_in(directory: &str) -> Vec<String> {
     let mut files = Vec::new();

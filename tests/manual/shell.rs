@@ -64,8 +64,8 @@ impl Shell {
                 self.answered = raw.len();
                 self.terminal.send_keys(format!("{PASSWORD}\n"));
             }
-            let command = fs::read_to_string(&self.script).unwrap_or_default();
-            assert!(started.elapsed() < TIMEOUT, "the command does not end: {command}{}", self.output());
+            let command = || fs::read_to_string(&self.script).unwrap_or_default();
+            assert!(started.elapsed() < TIMEOUT, "the command does not end: {}{}", command(), self.output());
             std::thread::sleep(Duration::from_millis(15));
         }
     }

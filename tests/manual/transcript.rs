@@ -117,13 +117,12 @@ impl Transcript {
         for example in &examples {
             chat.expect_prompt("");
             let rows = chat.rows();
-            let before = rows.iter().rposition(|row| *row == chat.cursor_row()).unwrap_or(rows.len());
+            let before = prompt_row(&chat, &rows);
             chat.send_keys(format!("{}\r", example.input));
             let is_shown = |actual: &str| matches_chat(&example.output, actual, &block.directives.varies);
             let reply = || {
                 let rows = chat.rows();
-                let prompt = rows.iter().rposition(|row| *row == chat.cursor_row()).unwrap_or(rows.len());
-                let reply = rows.get(before..prompt).unwrap_or_default();
+                let reply = rows.get(before..prompt_row(&chat, &rows)).unwrap_or_default();
                 let echo = format!("> {}", example.input);
                 Vec::from_iter(reply.iter().filter(|row| !row.ends_with(&echo)).map(String::as_str)).join("\n")
             };
@@ -167,6 +166,12 @@ impl Transcript {
             self.mismatches.push(Mismatch { lines, indent: block.indent, input: example.input.clone(), actual });
         }
     }
+}
+
+/// Returns the index among `rows` of the chat's prompt.
+fn prompt_row(chat: &Terminal, rows: &[String]) -> usize {
+    let prompt = chat.cursor_row();
+    rows.iter().rposition(|row| *row == prompt).unwrap_or(rows.len())
 }
 
 fn quote(text: &str) -> String {

@@ -7,10 +7,10 @@ use std::sync::Mutex;
 use std::time::Instant;
 use std::{env, fs, thread};
 
-use crate::page::{blocks, pages, parse, read};
-use crate::support::generated::check_list;
-use crate::support::package_dir;
+use crate::page::{blocks, pages, parse};
+use crate::support::generated::{check_list, is_update};
 use crate::support::skip::has_curl;
+use crate::support::{package_dir, read};
 use crate::transcript::{Mismatch, Transcript};
 
 /// Transcripts mostly wait, but each runs three servers.
@@ -44,7 +44,7 @@ fn every_transcript_shows_the_real_output() {
 
 /// Runs a page's transcript, and returns a description of each failure.
 fn check(page: &str) -> Vec<String> {
-    let is_update = env::var_os("SYNCNET_UPDATE_DOCS").is_some();
+    let is_update = is_update();
     let text = read(page);
     let started = Instant::now();
     let mut transcript = Transcript::new(is_update);

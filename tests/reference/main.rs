@@ -12,15 +12,9 @@ mod protocol;
 #[path = "../support/mod.rs"]
 mod support;
 
-use std::fs;
-
 use syncnet::cli::args::{PROGRAMS, Table};
 
-use support::package_dir;
-
-fn read(path: &str) -> String {
-    fs::read_to_string(package_dir().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
-}
+use support::read;
 
 /// Returns each program's man page with its option tables.
 fn man_pages() -> [(&'static str, &'static [&'static Table]); 3] {

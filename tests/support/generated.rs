@@ -2,11 +2,16 @@
 
 use std::{env, fs};
 
-use super::package_dir;
+use super::{package_dir, read};
+
+/// Returns whether outdated text is rewritten instead of failing the test.
+pub fn is_update() -> bool {
+    env::var_os("SYNCNET_UPDATE_DOCS").is_some()
+}
 
 /// Checks the list between a line with `BEGIN GENERATED NAME` and one with `END GENERATED`.
 pub fn check_list(path: &str, name: &str, expected: &str) {
-    let page = fs::read_to_string(package_dir().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"));
+    let page = read(path);
     let is_marker = |line: &&str| line.trim_suffix(" -->").ends_with(&format!("BEGIN GENERATED {name}"));
     let marker = page.lines().find(is_marker);
     let marker = marker.unwrap_or_else(|| panic!("{path} needs the markers BEGIN GENERATED {name} and END GENERATED"));
@@ -22,8 +27,7 @@ pub fn check_file(path: &str, expected: &str) {
     if fs::read_to_string(&file).is_ok_and(|text| text == expected) {
         return;
     }
-    let is_update = env::var_os("SYNCNET_UPDATE_DOCS").is_some();
-    assert!(is_update, "{path} is outdated; run this test again with SYNCNET_UPDATE_DOCS=1");
+    assert!(is_update(), "{path} is outdated; run this test again with SYNCNET_UPDATE_DOCS=1");
     // The other tests read these files meanwhile, and must not see a partial one.
     let temporary = file.with_added_extension("new");
     fs::write(&temporary, expected).unwrap();

@@ -35,6 +35,12 @@ pub fn package_dir() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
 }
 
+/// Returns the text of a file of the package.
+#[track_caller]
+pub fn read(path: &str) -> String {
+    std::fs::read_to_string(package_dir().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
+}
+
 /// Timeout for every wait. It is generous because the machine may be busy; a passing test never reaches it.
 pub const TIMEOUT: Duration = Duration::from_secs(90);
 

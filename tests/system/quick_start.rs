@@ -7,7 +7,7 @@ use crate::support::checkout::Checkout;
 use crate::support::run::{Running, spawn};
 use crate::support::skip::has_curl;
 use crate::support::terminal::{STANDARD, Terminal as Window};
-use crate::support::{package_dir, wait_until};
+use crate::support::{read, wait_until};
 
 const DEMO: &str = "scripts/demo.sh";
 const WEB_UI: &str = "http://127.0.0.1:8010/";
@@ -15,10 +15,6 @@ const WEB_UI: &str = "http://127.0.0.1:8010/";
 /// Runs each input line, and prints its exit status after it.
 const SHELL: &str = r#"trap 'kill $! 2>/dev/null' EXIT
 while read -r line; do eval "$line" </dev/null 2>&1; printf '\n[exit %s]\n' $?; done"#;
-
-fn read(path: &str) -> String {
-    fs::read_to_string(package_dir().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
-}
 
 /// A shell in a temporary checkout.
 struct Terminal {
