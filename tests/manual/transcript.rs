@@ -179,7 +179,8 @@ fn quote(text: &str) -> String {
 }
 
 /// Returns a command for each job of a crontab. It runs the job as cron does: with `sh` in a new session, few variables and
-/// an empty pipe as stdin. It fails if the job prints a warning, which cron would mail.
+/// an empty pipe as stdin. It fails if the job prints to stderr, which cron would mail, except that it has
+/// created its room.
 fn cron_jobs(block: &Block) -> impl Iterator<Item = String> {
     assert!(!block.text().contains('%'), "cron cuts a command at a percent sign");
     let lines = || block.lines.iter().filter(|line| !line.is_empty() && !line.starts_with('#'));
@@ -188,7 +189,8 @@ fn cron_jobs(block: &Block) -> impl Iterator<Item = String> {
     lines().filter(move |line| !is_variable(line)).map(move |line| {
         let job = quote(line.splitn(6, ' ').last().expect("a command"));
         let run = format!(r#": | env -i HOME="$HOME" LOGNAME=ann PATH="$PATH" {variables} setsid -w sh -c {job}"#);
-        format!("{run} >/tmp/cron.mail 2>&1 && ! grep warning /tmp/cron.mail || {{ cat /tmp/cron.mail; false; }}")
+        let is_silent = "! grep -qv 'created the public room' /tmp/cron.mail";
+        format!("{run} >/dev/null 2>/tmp/cron.mail && {is_silent} || {{ cat /tmp/cron.mail; false; }}")
     })
 }
 
