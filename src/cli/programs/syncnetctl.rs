@@ -358,7 +358,15 @@ fn status(
         // Some monitoring programs merge stdout and stderr, and the status must stay on the first line.
         StatusFormat::Check => report.check() + &warnings.iter().map(|text| plugin_line(text)).collect::<String>(),
     };
-    exit_code(print(&text), report.verdict.health.exit_code())
+    let printed = print(&text);
+    // The verdict is that of the cluster that has taken over, and can be healthy without this machine.
+    if output_format == StatusFormat::Table
+        && args.servers.is_empty()
+        && let Some(advice) = setup::rejoin_advice(&report.survey.awaited_servers())
+    {
+        eprintln_quietly(&format!("syncnetctl: warning: {advice}"));
+    }
+    exit_code(printed, report.verdict.health.exit_code())
 }
 
 /// Queries the servers, and reports why if none of them describes its cluster.

@@ -28,6 +28,7 @@ use crate::limits;
 pub use cert::cert;
 pub use init::{NewCluster, init};
 use own_server::OwnServer;
+pub(crate) use rejoin::advice as rejoin_advice;
 pub use standalone::ensure_configuration;
 
 /// The name of the configuration in a directory that [`init()`] has written.

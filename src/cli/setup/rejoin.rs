@@ -7,6 +7,7 @@ use super::comparison::Comparison;
 use super::own_server::{OwnServer, Survey};
 use super::retirement::stop_for;
 use super::{Report, SetupError};
+use crate::cli::args::retirement::OwnServerOptions;
 use crate::config::Config;
 use crate::limits;
 use crate::model::{MemberRole, Standing, format_bytes, list_files};
@@ -123,6 +124,20 @@ fn space_warning(own: &OwnServer, old: &Path, copied_bytes: u64) -> Option<Strin
             old.display()
         )
     })
+}
+
+/// Returns the advice to rejoin if this machine's server is one of `awaited`.
+pub(crate) fn advice(awaited: &[ServerId]) -> Option<String> {
+    // Finding the server can resolve host names, which an ordinary status must not wait for.
+    awaited.first()?;
+    let options =
+        OwnServerOptions { config: None, server_id: None, data_dir: None, is_forced: false, is_dry_run: false };
+    let own = OwnServer::find(&options).ok().filter(|own| awaited.contains(&own.server.id))?;
+    Some(format!(
+        "this machine's server, {}, has not rejoined since the takeover; run `{} rejoin` here",
+        own.server.id,
+        own.syncnetctl()
+    ))
 }
 
 /// Says what only this server has.

@@ -5,8 +5,9 @@ use super::exchange::QueryError;
 use super::health::{Assessment, Health, Verdict};
 use super::rows::{ServerRow, Survey, is_unreachable};
 use crate::cli::commands::connection::uses_token;
-use crate::model::INVALID_TOKEN;
+use crate::model::{AWAITS_MEMBERS, INVALID_TOKEN, RUNNING_ALONE};
 use crate::tls::trust::TlsFailure;
+use crate::types::ServerId;
 
 fn login_advice() -> &'static str {
     if uses_token() { INVALID_TOKEN } else { "run `syncnet login`, or use sudo to read the cluster configuration" }
@@ -15,6 +16,12 @@ fn login_advice() -> &'static str {
 impl Survey {
     pub(super) fn assessment(&self) -> Assessment {
         Assessment::of(&self.rows, |row| self.rejection_by(row).map(|error| error.cause().to_string()))
+    }
+
+    /// Returns the servers that have not rejoined since a takeover.
+    pub(crate) fn awaited_servers(&self) -> Vec<ServerId> {
+        let problems = self.assessment().problems.into_iter();
+        problems.filter(|it| [RUNNING_ALONE, AWAITS_MEMBERS].contains(&&*it.code)).flat_map(|it| it.servers).collect()
     }
 
     fn rejection_by(&self, row: &ServerRow) -> Option<&QueryError> {

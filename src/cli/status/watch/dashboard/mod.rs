@@ -238,7 +238,7 @@ fn problems(snapshot: &Snapshot, columns: usize) -> Vec<Part> {
         parts.push(remedy(if n == 0 { Rank::FirstRemedy } else { Rank::Problem }, text));
     }
     if let Some(advice) = report.outage_advice() {
-        let text = format!("if they are lost for good, {advice}; --dry-run shows what that would lose");
+        let text = format!("if you cannot wait for them, {advice}; --dry-run shows what that would lose");
         parts.push(Part::labeled(Rank::Problem, "         ", &text, columns));
     }
     if report.survey.is_silent() {
