@@ -27,7 +27,7 @@ use crate::model::{
     Presentation, RoomEvent, SequencedOperation,
 };
 use crate::types::{
-    AccountId, FeatureLevel, LogIndex, MessageRef, Network, Position, RoomId, Seq, ServerId, SessionId,
+    AccountId, FeatureLevel, Lamport, LogIndex, MessageRef, Network, Position, RoomId, Seq, ServerId, SessionId,
 };
 
 pub use super::accounts::credentials::{NewKey, PasswordHash};
@@ -182,16 +182,6 @@ pub enum Change {
     Identity(IdentityChange),
     /// Takes an alert as the account of a take link, whose name is the command's author. Requires feature level 10.
     TakeAlert(LinkedTake),
-}
-
-impl Change {
-    /// Returns the name of the user account that this change would create.
-    pub(crate) fn new_account_name(&self) -> Option<&Name> {
-        match self {
-            Change::Register { name, .. } | Change::Identity(IdentityChange::Register { name, .. }) => Some(name),
-            _ => None,
-        }
-    }
 }
 
 impl AccountCommand<'_> {
@@ -396,6 +386,14 @@ pub enum LeaderCommand<'a> {
 }
 
 impl<'a> Command<'a> {
+    /// Returns the command that rejects an operation. It consumes the sequence number, so that later operations are still
+    /// accepted.
+    pub(crate) fn rejection(head: OperationHeader, code: ErrorCode, level: FeatureLevel) -> Command<'a> {
+        // Every server must be able to decode the error code.
+        let code = if level > FeatureLevel::RELEASED { code } else { code.to_legacy() };
+        Command::Server(ServerCommand::Skip { head: OperationHeader { lamport: Lamport::default(), ..head }, code })
+    }
+
     /// Returns the operation, if the command is one.
     #[must_use]
     pub fn operation(&self) -> Option<&SequencedOperation<'a>> {

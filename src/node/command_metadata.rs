@@ -4,6 +4,7 @@ use crate::chat::command::{Change, Command, OpenCommand, ServerCommand};
 use crate::chat::{ServerHomeCommand, State};
 use crate::limits;
 use crate::model::Operation;
+use crate::node::view::NameClaim;
 use crate::types::{ClientSeq, Lamport, SessionId};
 
 /// The metadata needed to stamp a command, or several that must stay together in one entry.
@@ -16,7 +17,8 @@ pub(super) struct CommandMetadata {
     /// Whether the command can share a log entry with other commands.
     pub is_batchable: bool,
     pub creates_room: bool,
-    pub creates_account: bool,
+    /// Whether the command may give a new name to an account, a bot or a room.
+    pub claims_name: bool,
     pub resets_time: bool,
     /// Whether the command may wait for others to share its commit.
     pub is_deferrable: bool,
@@ -48,7 +50,7 @@ impl CommandMetadata {
             seen,
             is_batchable,
             creates_room,
-            creates_account: matches!(command, Command::Account(it) if it.change.new_account_name().is_some()),
+            claims_name: NameClaim::is_possible(command),
             resets_time: matches!(command, Command::Account(it) if matches!(it.change, Change::ResetTime { .. })),
             is_deferrable: matches!(act, Some(Operation::Ping { ping, .. }) if !ping.is_failure()),
             has_first_post: false,

@@ -5,7 +5,7 @@ use super::mentions::resolve_mentions;
 use super::recalls::{NotAdmitted, TargetRead};
 use super::room_changes::explain_room_change;
 use crate::chat::admission;
-use crate::chat::command::{Change, Command, ServerCommand};
+use crate::chat::command::{Change, Command};
 use crate::chat::operation::OperationDraft;
 use crate::limits;
 use crate::model::{
@@ -17,7 +17,7 @@ use crate::node::view::SequenceCheck;
 use crate::node::{CommandMetadata, Node, View, context};
 use crate::protocol::wire::command;
 use crate::storage::log::LinkResult;
-use crate::types::{Blob, ClientSeq, ConnId, FeatureLevel, Lamport, SessionId};
+use crate::types::{Blob, ClientSeq, ConnId, FeatureLevel, SessionId};
 
 impl Node {
     /// Queues the commands of account requests. Moving or deleting a room may need a transaction first.
@@ -111,13 +111,7 @@ impl Node {
                 (Command::admitted(operation, mentions, recall), is_modified)
             }
             Err(NotAdmitted::Waits(read)) => return Some(read),
-            Err(NotAdmitted::Rejected(code)) => {
-                // Consume the sequence number, so that later operations are still accepted.
-                let head = OperationHeader { lamport: Lamport::default(), ..head };
-                // Every server must be able to decode the error code.
-                let code = if self.view.state.level() > FeatureLevel::RELEASED { code } else { code.to_legacy() };
-                (Command::Server(ServerCommand::Skip { head, code }), true)
-            }
+            Err(NotAdmitted::Rejected(code)) => (Command::rejection(head, code, self.view.state.level()), true),
         };
         self.homes.route_operation(context!(self), conn, head, &command, |out| match is_modified {
             true => command::encode_into(&command, out),

@@ -23,7 +23,7 @@ use crate::protocol::wire::{command, entry};
 use crate::storage::maintenance::{RetainedCheckpoint, RetentionStatus};
 use crate::types::{Blob, BlobBuilder, FeatureLevel, Lamport, LogIndex, Now, ServerId, SessionId, Span, Term, Tick};
 use group_commit::GroupCommit;
-use new_names::NewNames;
+use new_names::{Decision, NewNames};
 
 /// The maximum number of name releases and session expiries proposed at once.
 const DUE_MAX: usize = 256;
@@ -180,15 +180,18 @@ impl Proposer {
         while used < capacity
             && !waits
             && !stamper.awaits_time_reset
-            && let Some((mut bytes, metadata)) = self.queue.pop_front()
+            && let Some((mut bytes, mut metadata)) = self.queue.pop_front()
         {
             self.queued_bytes -= bytes.len();
             if metadata.is_applied(state) {
                 continue;
             }
-            if metadata.creates_account && !stamper.new_names.admit(state, &view.confusables, &bytes, last_index.next())
-            {
-                continue;
+            if metadata.claims_name {
+                match stamper.new_names.decide(state, &view.confusables, &bytes, last_index.next()) {
+                    Decision::Propose => {}
+                    Decision::Reject(rejection, of_rejection) => (bytes, metadata) = (rejection, of_rejection),
+                    Decision::Drop => continue,
+                }
             }
             if metadata.has_first_post {
                 let session = SessionId(state.env().id_at(last_index.next()));

@@ -1,41 +1,61 @@
-//! Keeps concurrent requests from creating accounts whose names look alike. The server that receives a request compares the
-//! name only with the accounts that it knows. The leader orders all requests, so it can also compare them with each other.
+//! Keeps concurrent requests from creating accounts, bots or rooms whose names look alike. The server that receives a request
+//! compares the name only with those that it knows. The leader orders all requests, so it can also compare them with each other.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::chat::State;
 use crate::chat::command::Command;
-use crate::limits;
-use crate::node::view::{Confusables, skeletons};
+use crate::model::ErrorCode;
+use crate::node::CommandMetadata;
+use crate::node::view::{Confusables, NameClaim};
 use crate::protocol::wire::command;
-use crate::types::LogIndex;
+use crate::types::{Blob, LogIndex};
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct ProposedName {
-    index: LogIndex,
-    folded: Arc<str>,
-    skeletons: BTreeSet<String>,
+/// The new names that this leader has proposed, and may not have applied yet.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct NewNames {
+    /// A command that claims a name has an entry of its own.
+    claims: BTreeMap<LogIndex, NameClaim>,
+    by_skeleton: BTreeSet<(String, LogIndex)>,
 }
 
-/// The names of the new accounts that this leader has proposed, and may not have applied yet.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct NewNames(Vec<ProposedName>);
+/// What the leader does with a command that claims a name.
+pub(super) enum Decision {
+    Propose,
+    /// Proposes the rejection of a session's operation in its place.
+    Reject(Blob, CommandMetadata),
+    /// Drops an account's change. Its server proposes it again, until that server knows the similar name too.
+    Drop,
+}
 
 impl NewNames {
-    /// Returns whether an encoded command that creates an account may become the entry at `index`, and records its name if so.
-    /// A command that may not is dropped. Its server proposes it again, until that server knows the similar account too.
-    pub fn admit(&mut self, state: &State, confusables: &Confusables, bytes: &[u8], index: LogIndex) -> bool {
-        let Ok(Command::Account(command)) = command::decode(bytes) else { return true };
-        let Some(name) = command.change.new_account_name() else { return true };
-        self.0.retain(|proposed| proposed.index > state.applied());
-        let new = ProposedName { index, folded: name.folded.clone(), skeletons: skeletons(name) };
-        // The state machine decides between requests for the same name.
-        let is_similar = |old: &ProposedName| old.folded != new.folded && !old.skeletons.is_disjoint(&new.skeletons);
-        let is_admitted = self.0.len() < limits::ACCOUNT_CHANGES_MAX
-            && !self.0.iter().any(is_similar)
-            && confusables.check_user(state, name).is_ok();
-        self.0.extend(is_admitted.then_some(new));
-        is_admitted
+    /// Decides about the encoded commands that would become the entry at `index`, and records the name if they do.
+    pub fn decide(&mut self, state: &State, confusables: &Confusables, bytes: &[u8], index: LogIndex) -> Decision {
+        let first = command::split_first(bytes).and_then(|(first, _)| command::decode(first).ok());
+        let Some(command) = first else { return Decision::Propose };
+        let Some(claim) = NameClaim::of(state, &command) else { return Decision::Propose };
+        self.forget_up_to(state.applied());
+        let skeletons = claim.skeletons();
+        let with =
+            |skeleton: &String| self.by_skeleton.range((skeleton.clone(), LogIndex(0))..(skeleton.clone(), index));
+        let mut similar = skeletons.iter().flat_map(with).filter_map(|(_, index)| self.claims.get(index));
+        if !similar.any(|earlier| claim.conflicts_with(earlier)) && confusables.check_claim(state, &claim).is_ok() {
+            self.by_skeleton.extend(skeletons.into_iter().map(|skeleton| (skeleton, index)));
+            self.claims.insert(index, claim);
+            return Decision::Propose;
+        }
+        let Some(head) = command.head() else { return Decision::Drop };
+        let rejection = Command::rejection(*head, ErrorCode::ConfusableName, state.level());
+        let mut bytes = Vec::new();
+        command::encode_into(&rejection, &mut bytes);
+        Decision::Reject(Blob::new(&bytes), CommandMetadata::of(&rejection))
+    }
+
+    fn forget_up_to(&mut self, applied: LogIndex) {
+        for (index, claim) in self.claims.extract_if(..=applied, |_, _| true) {
+            for skeleton in claim.skeletons() {
+                self.by_skeleton.remove(&(skeleton, index));
+            }
+        }
     }
 }

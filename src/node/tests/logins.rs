@@ -255,6 +255,64 @@ fn concurrent_requests_cannot_create_accounts_that_look_alike() {
 }
 
 #[test]
+fn concurrent_requests_cannot_create_bots_of_two_owners_that_look_alike() {
+    let mut server = server_with_ann();
+    server.hello(EVE);
+    assert_eq!(server.account_request(EVE, register("eve", "eve-password", 2)), Ok(()));
+    let mut requests = [(ANN, 3, "backup"), (ANN, 4, "b\u{430}ckup"), (EVE, 5, "back\u{57d}p")].into_iter().peekable();
+    while let Some((conn, key, label)) = requests.next() {
+        let ask = AccountRequest::AddBot(KeySpec { label: label.into(), ..offer(key) }).into();
+        let (now, input) = (server.now(), Input::Client(conn, Request::Account { id: key.into(), once: 0, ask }));
+        // Nothing is persisted or applied until the last request has arrived.
+        if requests.peek().is_some() { server.node.step(now, input) } else { server.step(input) }
+    }
+    server.run(2_000);
+    assert_eq!([3, 4, 5].map(|key| server.has_key(key)), [true, true, false]);
+    let is_told_to_retry =
+        |it: &Effect| matches!(it, Effect::Reply(EVE, Response::Refused { id: 5, code: ErrorCode::Busy, .. }));
+    assert!(server.effects.iter().any(is_told_to_retry), "{:?}", server.effects);
+}
+
+#[test]
+fn concurrent_requests_cannot_give_rooms_names_that_look_alike() {
+    let mut server = server_with_ann();
+    let open =
+        Request::Open { name: "ann".into(), key: [1; 32], secret: [1; 16], lamport: Lamport(0), is_guess: false };
+    server.step(Input::Client(ANN, open));
+    let session = server.node.view.connections.get(ANN).unwrap().bound.as_ref().unwrap().session;
+    let mut last = ClientSeq(0);
+    // Another server forwards operations that it has admitted before any of them was applied.
+    let mut forward = |server: &mut TestNode, operations: Vec<Operation<'static>>| {
+        let (first, mut commands) = (last.next(), Vec::new());
+        for act in operations {
+            last = last.next();
+            let head = OperationHeader { session, seq: last, unacknowledged: first, lamport: Lamport(0) };
+            commands.push(command::encode(&Command::Act(SequencedOperation { head, user: "ann".into(), act })));
+        }
+        let forward = PeerMessage::Forward { group: GroupId::ROOT, term: server.node.cluster().term(), commands };
+        server.step(Input::Peer(ServerId::new("server2").unwrap(), forward));
+        let outcome = |seq| server.node.state().outcome(session, ClientSeq(seq)).unwrap();
+        Vec::from_iter((first.0..=last.0).map(|seq| *outcome(seq) == Outcome::Refused(ErrorCode::ConfusableName)))
+    };
+    let create = |name: &str| Operation::Create { room: name.into(), or_find: true };
+    let private = |name: &str| Operation::Gather { name: Some(name.into()), people: Vec::new() };
+    let names = ["ops", "\u{43e}ps", "ops", "db1", "dbl"].map(create).into();
+    assert_eq!(forward(&mut server, names), [false, true, false, false, false]);
+    // A rejection must not reveal a private room.
+    assert_eq!(forward(&mut server, vec![private("pay"), create("p\u{430}y")]), [false, false]);
+    assert_eq!(forward(&mut server, vec![create("web"), private("w\u{435}b")]), [false, true]);
+    // The other server can also be behind this one.
+    assert_eq!(forward(&mut server, vec![create("\u{43e}ps")]), [true]);
+
+    let rename = |from: &str, to: &str| {
+        let room = server.node.state().room_named(None, from).unwrap().id;
+        Operation::Change { room, change: crate::model::RoomChange::Name(to.into()) }
+    };
+    let renames = vec![rename("db1", "cache"), rename("dbl", "c\u{430}che"), rename("db1", "cach\u{435}")];
+    assert_eq!(forward(&mut server, renames), [false, true, false]);
+}
+
+#[test]
 fn read_marker_that_cannot_be_stored_is_not_proposed_forever() {
     let mut server = server_with_ann();
     let audit = server.node.state().room_named(None, crate::chat::authorization::AUDIT_ROOM).unwrap().id;

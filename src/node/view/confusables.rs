@@ -1,10 +1,11 @@
 //! Rejects new names that look like existing ones (UTS #39). Names are checked against a local index before they are
 //! proposed. The replicated state machine cannot do this check, because the Unicode tables differ between releases. The
-//! leader repeats it for new accounts, in `proposer::new_names`.
+//! leader repeats it for each [`NameClaim`], in `proposer::new_names`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::chat::accounts::identity_change::IdentityChange;
 use crate::chat::command::{Change, Command};
 use crate::chat::operation::GroupMention;
 use crate::chat::{OwnershipChange, State};
@@ -13,7 +14,7 @@ use crate::protocol::webhooks::WebhookSender;
 use crate::types::{AccountId, RoomId};
 
 /// Returns the UTS #39 skeletons of a name's display form and case-folded form. Names that look alike share a skeleton.
-pub(in crate::node) fn skeletons(name: &Name) -> BTreeSet<String> {
+fn skeletons(name: &Name) -> BTreeSet<String> {
     let skeleton = |text: &str| {
         let skeleton = unicode_security::skeleton(text).collect::<String>().to_lowercase();
         // Clients display these characters around names, and the server appends `+` if a proxy session's name is taken.
@@ -22,9 +23,119 @@ pub(in crate::node) fn skeletons(name: &Name) -> BTreeSet<String> {
     BTreeSet::from([skeleton(&name.shown), skeleton(&name.folded)])
 }
 
-fn label_skeletons(bot: &Name) -> impl Iterator<Item = String> + use<> {
+fn label_of(bot: &Name) -> Name {
     let [shown, folded] = [&bot.shown, &bot.folded].map(|name| bot_label(name).unwrap_or(name));
-    skeletons(&Name::new(shown, folded)).into_iter()
+    Name::new(shown, folded)
+}
+
+fn label_skeletons(bot: &Name) -> impl Iterator<Item = String> + use<> {
+    skeletons(&label_of(bot)).into_iter()
+}
+
+/// Returns whether two similar room names must not both exist. Two ASCII names never conflict, because scripts legitimately
+/// create similar names such as `db1` and `dbl`.
+fn rooms_conflict(one: &Name, other: &Name) -> bool {
+    one.folded != other.folded && !(one.shown.is_ascii() && other.shown.is_ascii())
+}
+
+/// A new name that a command would give to an account, a bot or a room.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(in crate::node) enum NameClaim {
+    Account(Name),
+    /// A bot without an owner belongs to the team.
+    Bot {
+        name: Name,
+        owner: Option<AccountId>,
+    },
+    Room {
+        name: Name,
+        renamed: Option<RoomId>,
+        is_public: bool,
+    },
+}
+
+impl NameClaim {
+    /// Returns whether a command can make a claim, which also depends on the state.
+    pub fn is_possible(command: &Command<'_>) -> bool {
+        match (command, command.act()) {
+            (Command::Account(command), _) => NameClaim::of_change(&command.change).is_some(),
+            (_, operation) => matches!(
+                operation,
+                Some(
+                    Operation::Create { .. }
+                        | Operation::Gather { name: Some(_), .. }
+                        | Operation::Change { change: RoomChange::Name(_), .. }
+                )
+            ),
+        }
+    }
+
+    pub fn of(state: &State, command: &Command<'_>) -> Option<NameClaim> {
+        if let Command::Account(command) = command {
+            return NameClaim::of_change(&command.change);
+        }
+        let account = || {
+            let key = state.session(command.head()?.session)?.key;
+            state.accounts().principal(&key, state.clock().time_ms).account_id()
+        };
+        NameClaim::of_operation(state, account, command.act()?)
+    }
+
+    pub fn of_change(change: &Change) -> Option<NameClaim> {
+        match change {
+            Change::Register { name, .. } | Change::Identity(IdentityChange::Register { name, .. }) => {
+                Some(NameClaim::Account(name.clone()))
+            }
+            Change::AddBot { account, name, .. } => Some(NameClaim::Bot { name: name.clone(), owner: Some(*account) }),
+            Change::Ownership(OwnershipChange::AddIntegration { name, .. }) => {
+                Some(NameClaim::Bot { name: name.clone(), owner: None })
+            }
+            _ => None,
+        }
+    }
+
+    fn of_operation(
+        state: &State,
+        account: impl Fn() -> Option<AccountId>,
+        operation: &Operation<'_>,
+    ) -> Option<NameClaim> {
+        let claim = |name: &Name, renamed, is_public| Some(NameClaim::Room { name: name.clone(), renamed, is_public });
+        match operation {
+            Operation::Create { room, .. } if state.room_named(account(), &room.folded).is_none() => {
+                claim(room, None, true)
+            }
+            Operation::Gather { name: Some(name), .. } => claim(name, None, false),
+            Operation::Change { room, change: RoomChange::Name(name) } => {
+                claim(name, Some(*room), state.room(*room).is_some_and(|it| it.privacy() == Privacy::Everybody))
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns the skeletons of the name, or of a bot's label.
+    pub fn skeletons(&self) -> BTreeSet<String> {
+        match self {
+            NameClaim::Account(name) | NameClaim::Room { name, .. } => skeletons(name),
+            NameClaim::Bot { name, .. } => skeletons(&label_of(name)),
+        }
+    }
+
+    /// Returns whether [`Confusables::check_claim`] would reject this claim once `earlier`, with which it shares a skeleton,
+    /// has been applied.
+    pub fn conflicts_with(&self, earlier: &NameClaim) -> bool {
+        match (self, earlier) {
+            (NameClaim::Account(name), NameClaim::Account(other)) => name.folded != other.folded,
+            (NameClaim::Bot { name, .. }, NameClaim::Account(other)) => label_of(name).folded != other.folded,
+            (NameClaim::Bot { name, owner }, NameClaim::Bot { name: other, owner: other_owner }) => {
+                owner != other_owner && name.folded != other.folded
+            }
+            (
+                NameClaim::Room { name, renamed, .. },
+                NameClaim::Room { name: other, renamed: other_room, is_public },
+            ) => *is_public && (renamed.is_none() || renamed != other_room) && rooms_conflict(name, other),
+            _ => false,
+        }
+    }
 }
 
 /// An index of names by skeleton. Ids are log indexes, so any id above `newest` has not been indexed yet.
@@ -171,21 +282,26 @@ impl Confusables {
     ) -> Result<(), ErrorCode> {
         match operation {
             Operation::Rename { name } => self.check_user(state, name),
-            Operation::Create { room, .. } if state.room_named(account(), &room.folded).is_some() => Ok(()),
-            Operation::Create { room: name, .. } | Operation::Gather { name: Some(name), .. } => {
-                self.check_room(name, None)
-            }
-            Operation::Change { room, change: RoomChange::Name(name) } => self.check_room(name, Some(*room)),
-            _ => Ok(()),
+            _ => NameClaim::of_operation(state, account, operation).map_or(Ok(()), |it| self.check_claim(state, &it)),
         }
     }
 
-    /// Checks a new name for a room. Two ASCII names never conflict, because scripts legitimately create similar names
-    /// such as `db1` and `dbl`.
-    fn check_room(&self, name: &Name, renamed: Option<RoomId>) -> Result<(), ErrorCode> {
-        let mut others = self.rooms.similar(name).filter(|(id, _)| Some(RoomId(*id)) != renamed);
-        let conflicts =
-            |other: &Name| other.folded != name.folded && !(other.shown.is_ascii() && name.shown.is_ascii());
-        if others.any(|(_, other)| conflicts(other)) { Err(ErrorCode::ConfusableName) } else { Ok(()) }
+    /// Checks a new name against those that exist. The state machine decides about a name that exists exactly.
+    pub fn check_claim(&self, state: &State, claim: &NameClaim) -> Result<(), ErrorCode> {
+        match claim {
+            NameClaim::Account(name) => self.check_user(state, name),
+            NameClaim::Bot { name, .. } if state.accounts().bot_named(&name.folded).is_some() => Ok(()),
+            NameClaim::Bot { name, owner } => {
+                self.check_user(state, &label_of(name)).and(self.check_bot(state, name, *owner))
+            }
+            NameClaim::Room { name, renamed, .. } => {
+                let mut others = self.rooms.similar(name).filter(|(id, _)| Some(RoomId(*id)) != *renamed);
+                if others.any(|(_, other)| rooms_conflict(name, other)) {
+                    Err(ErrorCode::ConfusableName)
+                } else {
+                    Ok(())
+                }
+            }
+        }
     }
 }

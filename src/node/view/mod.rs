@@ -19,7 +19,7 @@ mod retention_policy;
 
 pub(super) use apply_progress::{AccessChanges, ApplyProgress};
 pub(super) use availability::{APPLY_STALL_TIMEOUT, QuorumContact};
-pub(super) use confusables::{Confusables, skeletons};
+pub(super) use confusables::{Confusables, NameClaim};
 pub(super) use connections::{Caller, RESEND_DELAY, SequenceCheck};
 pub(super) use lane::{HeldOperation, Lane};
 pub(super) use peers::forget_removed;

@@ -36,6 +36,7 @@ use crate::model::{
 };
 use crate::node::homes::abort_message;
 use crate::node::reads::{AccountCaller, DeferredRequest};
+use crate::node::view::NameClaim;
 use crate::node::{Caller, Context, HashResult, View};
 use crate::types::{ConnId, FeatureLevel, Span, Tick};
 use crate::util::rng::Rng;
@@ -501,12 +502,13 @@ impl AccountService {
                 continue;
             }
             // The leader drops this command. The outcome is not final, because the leader may know of a later deletion.
-            if let Some(name) = pending.command.change.new_account_name()
-                && cx.confusables.check_user(&cx.state, name).is_err()
+            if let Some(claim) = NameClaim::of_change(&pending.command.change)
+                && cx.confusables.check_claim(&cx.state, &claim).is_err()
             {
                 let AccountCaller { conn, id, .. } = pending.requester;
                 self.pending_changes.remove(&number);
-                let text = "an account with a similar name was created at the same time; retry the request".to_string();
+                let text = "an account or a bot with a similar name was created at the same time; retry the request"
+                    .to_string();
                 cx.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text });
                 continue;
             }
