@@ -4,7 +4,6 @@ use crate::chat::command::{Change, Command, OpenCommand, ServerCommand};
 use crate::chat::{ServerHomeCommand, State};
 use crate::limits;
 use crate::model::Operation;
-use crate::node::view::NameClaim;
 use crate::types::{ClientSeq, Lamport, SessionId};
 
 /// The metadata needed to stamp a command, or several that must stay together in one entry.
@@ -50,7 +49,9 @@ impl CommandMetadata {
             seen,
             is_batchable,
             creates_room,
-            claims_name: NameClaim::is_possible(command),
+            claims_name: creates_room
+                || matches!(command, Command::Account(_))
+                || matches!(act, Some(Operation::Change { .. })),
             resets_time: matches!(command, Command::Account(it) if matches!(it.change, Change::ResetTime { .. })),
             is_deferrable: matches!(act, Some(Operation::Ping { ping, .. }) if !ping.is_failure()),
             has_first_post: false,

@@ -55,21 +55,6 @@ pub(in crate::node) enum NameClaim {
 }
 
 impl NameClaim {
-    /// Returns whether a command can make a claim, which also depends on the state.
-    pub fn is_possible(command: &Command<'_>) -> bool {
-        match (command, command.act()) {
-            (Command::Account(command), _) => NameClaim::of_change(&command.change).is_some(),
-            (_, operation) => matches!(
-                operation,
-                Some(
-                    Operation::Create { .. }
-                        | Operation::Gather { name: Some(_), .. }
-                        | Operation::Change { change: RoomChange::Name(_), .. }
-                )
-            ),
-        }
-    }
-
     pub fn of(state: &State, command: &Command<'_>) -> Option<NameClaim> {
         if let Command::Account(command) = command {
             return NameClaim::of_change(&command.change);
