@@ -107,6 +107,13 @@ pub struct MembershipHistory {
 }
 
 impl MembershipHistory {
+    /// Returns true if an entry has dropped this server while it was listed with this data directory.
+    pub fn was_dropped_with(&self, id: ServerId, directory: DirectoryId) -> bool {
+        self.entries.values().zip(self.entries.values().skip(1)).any(|(before, after)| {
+            before.member(id).is_some_and(|member| member.directory == directory) && after.member(id).is_none()
+        })
+    }
+
     pub fn current(&self) -> Option<&Membership> {
         self.entries.values().next_back()
     }

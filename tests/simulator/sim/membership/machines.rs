@@ -142,12 +142,26 @@ impl World {
         }
         self.coverage.increment("removed servers that exited");
         self.end_process(at, true);
-        if self.is_member(at) {
+        let was_dropped = self.oracle.members.was_dropped_with(server_id(at), self.servers[at].directory);
+        if self.is_member(at) && was_dropped && !self.has_detached_drive(at) {
+            // The server was removed and added again, and the disk from before its removal has returned.
+            self.join_with_empty_disk(at);
+        } else if self.is_member(at) {
             // Its old disk has returned while its file has another address than the cluster lists.
             self.move_to_listed_address(at);
         } else if !self.has_detached_drive(at) {
             self.switch_off(at);
         }
+    }
+
+    /// Does what a removed server's last message says: starts it with `--join` and an empty data directory.
+    fn join_with_empty_disk(&mut self, at: usize) {
+        self.log_trace(|| format!("{} joins again with an empty disk", server_id(at)));
+        let directory = DirectoryId(self.membership.rng.draw() | 1);
+        self.mark_corrupted(at);
+        self.install_empty_disk(at, directory);
+        self.servers[at].join.get_or_insert_default();
+        self.start(at);
     }
 
     fn is_retired(&self, at: usize) -> bool {
