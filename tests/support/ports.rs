@@ -1,5 +1,6 @@
 //! Assigns ports to tests. No port is assigned twice, because it appears free whenever its server is down.
 
+use std::fs;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::Range;
 use std::os::linux::net::SocketAddrExt;
@@ -43,21 +44,32 @@ impl Pool {
 
 /// Probes by binding. Connecting would reach another program, and a listening socket could be inherited briefly by a
 /// process that another test is spawning.
-fn is_free(kind: Type, port: u16) -> bool {
-    let socket = Socket::new(Domain::IPV4, kind, None).expect("a socket");
-    socket.set_reuse_address(kind == Type::STREAM).expect("a socket option");
+fn is_free_for_tcp(port: u16) -> bool {
+    let socket = Socket::new(Domain::IPV4, Type::STREAM, None).expect("a socket");
+    socket.set_reuse_address(true).expect("a socket option");
     socket.bind(&SocketAddr::from((Ipv4Addr::UNSPECIFIED, port)).into()).is_ok()
 }
 
-fn free_port(kind: Type) -> u16 {
+/// Consults the kernel's socket tables. Any bound UDP socket blocks its port, so a probe would block it for as long as a
+/// process that another test is spawning holds an inherited copy.
+pub fn is_free_for_udp(port: u16) -> bool {
+    let suffix = format!(":{port:04X}");
+    ["udp", "udp6"].iter().all(|table| {
+        // A machine without IPv6 lacks the second table.
+        let sockets = fs::read_to_string(format!("/proc/thread-self/net/{table}")).unwrap_or_default();
+        !sockets.lines().filter_map(|line| line.split_whitespace().nth(1)).any(|local| local.ends_with(&suffix))
+    })
+}
+
+fn free_port(is_free: fn(u16) -> bool) -> u16 {
     let mut pool = POOL.lock().unwrap_or_else(PoisonError::into_inner);
-    std::iter::repeat_with(|| pool.next()).find(|port| is_free(kind, *port)).expect("a free port")
+    std::iter::repeat_with(|| pool.next()).find(|port| is_free(*port)).expect("a free port")
 }
 
 pub fn tcp_port() -> u16 {
-    free_port(Type::STREAM)
+    free_port(is_free_for_tcp)
 }
 
 pub fn udp_port() -> u16 {
-    free_port(Type::DGRAM)
+    free_port(is_free_for_udp)
 }

@@ -432,6 +432,9 @@ fn route(config: &Config, own: &ServerConfig, mut address: SocketAddr, hosts: &R
 fn datagram_error(route: &DatagramRoute, error: &io::Error) -> ServerError {
     match route {
         DatagramRoute::Unicast(address, _) => bind_error(*address, "heartbeat_port", error),
+        DatagramRoute::Multicast(group, _) if error.kind() == ErrorKind::AddrInUse => {
+            bind_error((*group).into(), "heartbeat.multicast", error)
+        }
         DatagramRoute::Multicast(group, interface) => ServerError::Taken(format!(
             "cannot join multicast group {group} on interface {interface}: {error}; set heartbeat.interface \
                  to an address of this machine, or remove heartbeat.multicast to use unicast"

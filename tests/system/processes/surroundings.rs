@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io::{self, BufRead, BufReader, Write};
-use std::net::TcpListener;
+use std::net::{TcpListener, UdpSocket};
 use std::os::unix::fs::PermissionsExt;
 use std::sync::{Arc, Mutex};
 
@@ -13,6 +13,7 @@ use super::delivery::{attach_ann, call, endpoint, launch};
 use super::finding_servers::edit_configuration;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::namespace::Namespace;
+use crate::support::ports::is_free_for_udp;
 use crate::support::receiver::Receiver;
 use crate::support::run::run;
 use crate::support::wait_until;
@@ -78,6 +79,18 @@ fn an_http_port_that_cannot_be_bound_is_a_problem() {
     let _other = TcpListener::bind(cluster.http("server1")).unwrap();
     cluster.launch_all();
     await_problem(&cluster, "server1 cannot bind its HTTP port");
+}
+
+#[test]
+fn a_multicast_port_that_another_process_uses_is_reported_as_such() {
+    let cluster = one_server();
+    let port = cluster.multicast.port();
+    assert!(is_free_for_udp(port));
+    let _other = UdpSocket::bind(("0.0.0.0", port)).unwrap();
+    assert!(!is_free_for_udp(port));
+    let error = run(cluster.server_command("server1"), "").stderr;
+    assert!(error.contains(&format!("cannot bind {} (heartbeat.multicast): ", cluster.multicast)), "{error}");
+    assert!(error.contains("another process is using this port"), "{error}");
 }
 
 #[test]
