@@ -157,6 +157,14 @@ impl<'a> Access<'a> {
         authorize(auth, principal, permission)
     }
 
+    /// Returns whether a session's role lets it rename, archive or delete a room.
+    pub(crate) fn may_govern(self, session: &Session, room: RoomId) -> bool {
+        let principal = self.accounts.principal(&session.key, self.env.clock.time_ms);
+        let permits = |room: RoomRef<'_>| authorize(self.env.auth, principal, Permission::Govern(room)).is_ok();
+        (self.env.auth == AuthMode::Open && self.has_only_open_rooms())
+            || self.rooms.get(room).map(RoomRef::from).is_some_and(permits)
+    }
+
     /// The duration of a read would reveal something about a room that the sender cannot see.
     pub(crate) fn may_recall(self, operation: &OperationView<'_>) -> bool {
         let id = operation.head.session;

@@ -310,6 +310,33 @@ fn concurrent_requests_cannot_give_rooms_names_that_look_alike() {
     };
     let renames = vec![rename("db1", "cache"), rename("dbl", "c\u{430}che"), rename("db1", "cach\u{435}")];
     assert_eq!(forward(&mut server, renames), [false, true, false]);
+
+    // A request for an existing name creates a room if an earlier command frees that name.
+    let change = |server: &TestNode, name: &str, change| Operation::Change {
+        room: server.node.state().room_named(None, name).unwrap().id,
+        change,
+    };
+    let respell = change(&server, "ops", crate::model::RoomChange::Name("\u{43e}ps".into()));
+    assert_eq!(forward(&mut server, vec![create("ops"), respell, create("ops")]), [false, false, true]);
+    let rename = change(&server, "web", crate::model::RoomChange::Name("www".into()));
+    assert_eq!(forward(&mut server, vec![rename, create("web"), create("w\u{435}b")]), [false, false, true]);
+    // A rename without permission must not keep others from finding the room.
+    let respell = change(&server, "lobby", crate::model::RoomChange::Name("l\u{43e}bby".into()));
+    let request =
+        Request::Open { name: "gus".into(), key: [9; 32], secret: [9; 16], lamport: Lamport(0), is_guess: false };
+    server.hello(EVE);
+    server.step(Input::Client(EVE, request));
+    let guest = server.node.view.connections.get(EVE).unwrap().bound.as_ref().unwrap().session;
+    let commands = [respell, create("lobby")].into_iter().zip(1..).map(|(act, seq)| {
+        let head =
+            OperationHeader { session: guest, seq: ClientSeq(seq), unacknowledged: ClientSeq(1), lamport: Lamport(0) };
+        command::encode(&Command::Act(SequencedOperation { head, user: "gus".into(), act }))
+    });
+    let forward =
+        PeerMessage::Forward { group: GroupId::ROOT, term: server.node.cluster().term(), commands: commands.collect() };
+    server.step(Input::Peer(ServerId::new("server2").unwrap(), forward));
+    assert!(matches!(server.node.state().outcome(guest, ClientSeq(1)), Some(Outcome::Refused(_))));
+    assert!(matches!(server.node.state().outcome(guest, ClientSeq(2)), Some(Outcome::Room { created: false, .. })));
 }
 
 #[test]

@@ -55,7 +55,8 @@ pub(in crate::node) enum NameClaim {
 }
 
 impl NameClaim {
-    pub fn of(state: &State, command: &Command<'_>) -> Option<NameClaim> {
+    /// `is_changing` tells whether a room may lose its name before the command is applied.
+    pub fn of(state: &State, command: &Command<'_>, is_changing: impl Fn(RoomId) -> bool) -> Option<NameClaim> {
         if let Command::Account(command) = command {
             return NameClaim::of_change(&command.change);
         }
@@ -63,7 +64,7 @@ impl NameClaim {
             let key = state.session(command.head()?.session)?.key;
             state.accounts().principal(&key, state.clock().time_ms).account_id()
         };
-        NameClaim::of_operation(state, account, command.act()?)
+        NameClaim::of_operation(state, account, command.act()?, is_changing)
     }
 
     pub fn of_change(change: &Change) -> Option<NameClaim> {
@@ -83,11 +84,17 @@ impl NameClaim {
         state: &State,
         account: impl Fn() -> Option<AccountId>,
         operation: &Operation<'_>,
+        is_changing: impl Fn(RoomId) -> bool,
     ) -> Option<NameClaim> {
         let claim = |name: &Name, renamed, is_public| Some(NameClaim::Room { name: name.clone(), renamed, is_public });
         match operation {
-            Operation::Create { room, .. } if state.room_named(account(), &room.folded).is_none() => {
-                claim(room, None, true)
+            Operation::Create { room: name, or_find } => {
+                let may_create = state.room_named(account(), &name.folded).is_none_or(|room| match room.privacy() {
+                    Privacy::Everybody => is_changing(room.id),
+                    // The former name of a private room leads to a new room only on request.
+                    _ => !or_find,
+                });
+                if may_create { claim(name, None, true) } else { None }
             }
             Operation::Gather { name: Some(name), .. } => claim(name, None, false),
             Operation::Change { room, change: RoomChange::Name(name) } => {
@@ -267,7 +274,8 @@ impl Confusables {
     ) -> Result<(), ErrorCode> {
         match operation {
             Operation::Rename { name } => self.check_user(state, name),
-            _ => NameClaim::of_operation(state, account, operation).map_or(Ok(()), |it| self.check_claim(state, &it)),
+            _ => NameClaim::of_operation(state, account, operation, |_| false)
+                .map_or(Ok(()), |it| self.check_claim(state, &it)),
         }
     }
 
