@@ -22,7 +22,9 @@ use super::model::{Context, Credential, Model, Permission, Room, RoomKind};
 use super::operations::{self, Actor};
 use super::requests::{Requests, SentText, Target, key_number};
 use super::timeline::{Author, Message, Timeline};
-use super::{credentials, denials, destinations, identities, integrations, links, monitors, names, passwords};
+use super::{
+    credentials, denials, destinations, identities, integrations, links, look_alikes, monitors, names, passwords,
+};
 use crate::sim::coverage::Coverage;
 
 pub const ROTATION_USER: &str = "on-call rotation";
@@ -126,7 +128,9 @@ impl Checker {
             integrations::check_post_only(&self.model)
                 .and(identities::check_invariants(&self.model))
                 .map_err(|text| format!("{text}; entry {}: {command:?}", entry.index))?;
-            if self.history.last().is_some_and(|(_, last)| *last != self.model) {
+            if let Some((_, last)) = self.history.last().filter(|(_, last)| *last != self.model) {
+                look_alikes::check(last, &self.model)
+                    .map_err(|text| format!("{text}; entry {}: {command:?}", entry.index))?;
                 if trace {
                     println!("model {}: {:?}", entry.index, self.model);
                 }

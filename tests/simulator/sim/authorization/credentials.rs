@@ -5,12 +5,14 @@ use syncnet::chat::command::{AccountCommand, Actor, Change, KeyId, NewKey, Passw
 use syncnet::config::Setting;
 use syncnet::internals::IdentityRequest;
 use syncnet::model::{
-    AccountChange, AccountRequest, AccountRole, AdminRequest, AuthMode, KeySpec, RoomRequest, Scope, SecretString,
+    AccountChange, AccountRequest, AccountRole, AdminRequest, AuthMode, KeySpec, RoomOrdering, RoomRequest, Scope,
+    SecretString,
 };
 use syncnet::protocol::wire::auth::{invitation_id, key_id};
 use syncnet::types::{AccountId, LogIndex};
 
-use super::model::{Account, Context, Credential, Invitation, Key, Model, Permission, are_confusable};
+use super::look_alikes::are_confusable;
+use super::model::{Account, Context, Credential, Invitation, Key, Model, Permission};
 use super::names::{self, Resolution};
 use super::requests::{Requests, key_number};
 use super::{destinations, identities, operations, ownership};
@@ -365,7 +367,10 @@ fn execute(
             model.has_passwords_off = !is_on;
             if *is_on { "passwords turned on" } else { "passwords turned off" }
         }
-        (_, Change::Configure(_)) => "other settings changed",
+        (_, Change::Configure(setting)) => {
+            model.has_had_homes |= *setting == Setting::Ordering(RoomOrdering::Home);
+            "other settings changed"
+        }
         (_, Change::Room(room, RoomAction::Delete)) => {
             operations::vacate_name(model, *room);
             model.rooms.remove(room);

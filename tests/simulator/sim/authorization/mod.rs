@@ -9,6 +9,7 @@
 //! | `identities` | the same for single sign-on, syncs and pairings |
 //! | `links` | what a link grants, and what undoing it ends |
 //! | `passwords` | the setting that turns passwords off, and emergency accounts |
+//! | `look_alikes` | checks that no new name of a bot or a room imitates another |
 //! | `denials` | checks that no permitted request is denied |
 //! | `destinations` | checks the changes to destinations, what is sent to them, and their take links |
 //! | `files` | checks the commands and responses about files, in the file access mix |
@@ -32,6 +33,7 @@ pub mod identities;
 mod identity_workload;
 mod integrations;
 mod links;
+mod look_alikes;
 mod members;
 mod model;
 mod monitors;
@@ -143,6 +145,7 @@ pub fn run(world: &mut World) {
     });
     world.authorization().checker.requests.includes_settings = world.plan.seed.is_multiple_of(4);
     world.authorization().checker.requests.includes_schedules = world.plan.seed.is_multiple_of(5);
+    world.authorization().checker.requests.includes_look_alikes = world.plan.seed.is_multiple_of(7);
     world.authorization().checker.requests.includes_ownership = world.plan.has_ownership;
     world.authorization().checker.requests.includes_identities = world.plan.has_identities;
     world.receivers = world.plan.has_ownership.then(|| Receivers::new(world.plan.seed));
@@ -255,9 +258,10 @@ fn post_behind_change(world: &mut World, at: usize, key: KeyNumber, sender: Send
     let mut client = Client::new(Protocol::Http, sender.clone(), key, [0; 16]);
     let headers =
         format!("Host: localhost\r\nConnection: close\r\nAuthorization: Bearer {}\r\n", KeySecret([key; 32]).token());
+    let path = look_alikes::encode(&name);
     client
         .sent
-        .extend(format!("POST /{name} HTTP/1.1\r\n{headers}Content-Length: {}\r\n\r\n{text}", text.len()).bytes());
+        .extend(format!("POST /{path} HTTP/1.1\r\n{headers}Content-Length: {}\r\n\r\n{text}", text.len()).bytes());
     let target = requests::Target::Name(name, checker.index);
     checker.requests.texts.insert(text, requests::SentText { sender, target, replacement_key: String::new() });
     let (server, address) = (&world.servers[at], IpAddr::from([127, 0, 0, 1]));

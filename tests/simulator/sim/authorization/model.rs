@@ -180,6 +180,8 @@ pub struct Model {
     pub is_auth_recorded: bool,
     /// Whether sending may not create rooms.
     pub has_explicit_rooms: bool,
+    /// Whether rooms have ever been ordered by their homes.
+    pub has_had_homes: bool,
     pub edit_window_ms: u64,
     pub accounts: BTreeMap<AccountId, Account>,
     /// The names of deleted accounts, in lowercase.
@@ -463,10 +465,4 @@ impl Model {
             *highest = RoomRole::Owner;
         }
     }
-}
-
-/// Returns whether two user names look the same. The workload's only look-alike letter is the Cyrillic a.
-pub fn are_confusable(one: &str, other: &str) -> bool {
-    let skeleton = |name: &str| name.to_lowercase().replace('\u{430}', "a");
-    skeleton(one) == skeleton(other)
 }

@@ -47,6 +47,7 @@ pub fn send_http_request(workload: &mut Workload<'_>, is_local: bool) -> bool {
     let Some(path) = link.map(|token| format!("take/{}", token.0)).or_else(|| alert_path(workload)) else {
         return false;
     };
+    let path = super::look_alikes::encode(&path);
     workload.client.sent.extend(format!("POST /api/v1/{path} HTTP/1.1\r\n{headers}Content-Length: 0\r\n\r\n").bytes());
     true
 }

@@ -47,6 +47,8 @@ pub struct Requests {
     pub includes_settings: bool,
     /// Whether monitors get cron schedules.
     pub includes_schedules: bool,
+    /// Whether the names of rooms and bots often look alike.
+    pub includes_look_alikes: bool,
     pub includes_files: bool,
     pub includes_bots: bool,
     pub includes_ownership: bool,

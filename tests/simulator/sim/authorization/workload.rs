@@ -17,6 +17,7 @@ use syncnet::util::rng::Rng;
 use super::checker::Checker;
 use super::client::{Client, Protocol};
 use super::codecs::UPGRADE_HEADERS;
+use super::look_alikes;
 use super::model::{Context, Credential, KeyNumber, Permission, RoomKind};
 use super::requests::{KEYS, SentText, Target};
 use super::timeline::Message;
@@ -110,11 +111,9 @@ impl Workload<'_> {
         if self.bots_chance(4) {
             return format!("@{}", self.pick(GUESTS));
         }
-        format!(
-            "{}{}",
-            self.prefer(&[ROOM_PREFIX], &["Pay"]),
-            (self.client.time_ms / 3_000 + ahead + self.rng.below(2)) % 100
-        )
+        let is_imitation = self.checker.requests.includes_look_alikes && self.rng.chance(40);
+        let prefix = if is_imitation { "p\u{430}y" } else { self.prefer(&[ROOM_PREFIX], &["Pay"]) };
+        format!("{prefix}{}", (self.client.time_ms / 3_000 + ahead + self.rng.below(2)) % 100)
     }
 
     pub(super) fn room(&mut self, permission: fn(RoomId) -> Permission<'static>) -> RoomId {
@@ -143,7 +142,8 @@ impl Workload<'_> {
 
     /// Builds a `KeySpec` whose label identifies the request in the log. Only retries of a request have the same label.
     pub(super) fn offer(&self, key: KeyNumber) -> KeySpec {
-        let label = format!("label-{}", self.checker.requests.accounts.len());
+        let (number, looks_alike) = (self.checker.requests.accounts.len(), self.checker.requests.includes_look_alikes);
+        let label = if looks_alike { look_alikes::label(number) } else { format!("label-{number}") };
         KeySpec { secret: KeySecret([key; 32]), label, ..KeySpec::default() }
     }
 
@@ -614,7 +614,7 @@ impl Workload<'_> {
         let mut headers = self.http_headers(key, is_local);
         if self.rng.chance(25) {
             let (other, format, poll) = (self.room_name(1), self.pick(&["json", "sse", "ws"]), self.rng.below(2));
-            let rooms = if self.rng.chance(30) { format!("{room},{other}") } else { room };
+            let rooms = look_alikes::encode(&if self.rng.chance(30) { format!("{room},{other}") } else { room });
             headers += if format == "ws" { UPGRADE_HEADERS } else { "" };
             self.client
                 .sent
@@ -628,6 +628,7 @@ impl Workload<'_> {
             (2, _) => (format!("/{room}"), text.clone(), ""),
             (_, key) => (format!("/{room}/{key}"), text.clone(), key),
         };
+        let path = look_alikes::encode(&path);
         headers += if self.rng.chance(20) { "Idempotency-Key: 1\r\n" } else { "" };
         self.client
             .sent
