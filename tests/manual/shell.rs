@@ -60,7 +60,9 @@ impl Shell {
                 return Finished { output: output.trim_end().to_string(), status: status.to_string() };
             }
             let prompt = raw.rsplit('\n').next().unwrap_or_default();
-            if raw.len() > self.answered && prompt.contains("assword") && prompt.ends_with(": ") {
+            let is_asking = raw.len() > self.answered && prompt.contains("assword") && prompt.ends_with(": ");
+            // A program turns the echo off just after it has printed its prompt.
+            if is_asking && !self.terminal.echoes() {
                 self.answered = raw.len();
                 self.terminal.send_keys(format!("{PASSWORD}\n"));
             }

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
-use rustix::termios::{Winsize, tcsetwinsize};
+use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};
 
 use super::TIMEOUT;
 use super::environment::isolated;
@@ -127,6 +127,11 @@ impl Terminal {
     /// Sends keystrokes.
     pub fn send_keys(&mut self, send_keys: impl AsRef<[u8]>) {
         self.keyboard.write_all(send_keys.as_ref()).expect("write to the terminal");
+    }
+
+    /// Returns whether the terminal shows what is typed.
+    pub fn echoes(&self) -> bool {
+        tcgetattr(&self.keyboard).expect("a terminal").local_modes.contains(LocalModes::ECHO)
     }
 
     /// Changes the size of the window. Like most terminals, the emulator wraps long rows anew.
