@@ -273,26 +273,36 @@ fn concurrent_requests_cannot_create_bots_of_two_owners_that_look_alike() {
     assert!(server.effects.iter().any(is_told_to_retry), "{:?}", server.effects);
 }
 
+/// Opens a session whose key and secret repeat `key`.
+fn open_session(server: &mut TestNode, conn: ConnId, name: &str, key: u8) -> SessionId {
+    let open =
+        Request::Open { name: name.into(), key: [key; 32], secret: [key; 16], lamport: Lamport(0), is_guess: false };
+    server.step(Input::Client(conn, open));
+    server.node.view.connections.get(conn).unwrap().bound.as_ref().unwrap().session
+}
+
+/// Lets another server forward operations that it has admitted before any of them was applied, and returns their outcomes.
+fn forward_operations(server: &mut TestNode, session: SessionId, operations: Vec<Operation<'static>>) -> Vec<Outcome> {
+    let stored = server.node.state().session(session).unwrap();
+    let (first, mut last, mut commands) = (stored.last.next(), stored.last, Vec::new());
+    for act in operations {
+        last = last.next();
+        let head = OperationHeader { session, seq: last, unacknowledged: first, lamport: Lamport(0) };
+        let user = stored.name.shown.to_string().into();
+        commands.push(command::encode(&Command::Act(SequencedOperation { head, user, act })));
+    }
+    let forward = PeerMessage::Forward { group: GroupId::ROOT, term: server.node.cluster().term(), commands };
+    server.step(Input::Peer(ServerId::new("server2").unwrap(), forward));
+    Vec::from_iter((first.0..=last.0).map(|seq| server.node.state().outcome(session, ClientSeq(seq)).unwrap().clone()))
+}
+
 #[test]
 fn concurrent_requests_cannot_give_rooms_names_that_look_alike() {
     let mut server = server_with_ann();
-    let open =
-        Request::Open { name: "ann".into(), key: [1; 32], secret: [1; 16], lamport: Lamport(0), is_guess: false };
-    server.step(Input::Client(ANN, open));
-    let session = server.node.view.connections.get(ANN).unwrap().bound.as_ref().unwrap().session;
-    let mut last = ClientSeq(0);
-    // Another server forwards operations that it has admitted before any of them was applied.
-    let mut forward = |server: &mut TestNode, operations: Vec<Operation<'static>>| {
-        let (first, mut commands) = (last.next(), Vec::new());
-        for act in operations {
-            last = last.next();
-            let head = OperationHeader { session, seq: last, unacknowledged: first, lamport: Lamport(0) };
-            commands.push(command::encode(&Command::Act(SequencedOperation { head, user: "ann".into(), act })));
-        }
-        let forward = PeerMessage::Forward { group: GroupId::ROOT, term: server.node.cluster().term(), commands };
-        server.step(Input::Peer(ServerId::new("server2").unwrap(), forward));
-        let outcome = |seq| server.node.state().outcome(session, ClientSeq(seq)).unwrap();
-        Vec::from_iter((first.0..=last.0).map(|seq| *outcome(seq) == Outcome::Refused(ErrorCode::ConfusableName)))
+    let ann = open_session(&mut server, ANN, "ann", 1);
+    let forward = |server: &mut TestNode, operations| {
+        let outcomes = forward_operations(server, ann, operations);
+        Vec::from_iter(outcomes.iter().map(|it| *it == Outcome::Refused(ErrorCode::ConfusableName)))
     };
     let create = |name: &str| Operation::Create { room: name.into(), or_find: true };
     let private = |name: &str| Operation::Gather { name: Some(name.into()), people: Vec::new() };
@@ -304,39 +314,27 @@ fn concurrent_requests_cannot_give_rooms_names_that_look_alike() {
     // The other server can also be behind this one.
     assert_eq!(forward(&mut server, vec![create("\u{43e}ps")]), [true]);
 
-    let rename = |from: &str, to: &str| {
-        let room = server.node.state().room_named(None, from).unwrap().id;
-        Operation::Change { room, change: crate::model::RoomChange::Name(to.into()) }
-    };
-    let renames = vec![rename("db1", "cache"), rename("dbl", "c\u{430}che"), rename("db1", "cach\u{435}")];
+    let before = server.node.state();
+    let [db1, dbl, ops, web, lobby] =
+        ["db1", "dbl", "ops", "web", "lobby"].map(|it| before.room_named(None, it).unwrap().id);
+    let rename = |room, to: &str| Operation::Change { room, change: crate::model::RoomChange::Name(to.into()) };
+    let renames = vec![rename(db1, "cache"), rename(dbl, "c\u{430}che"), rename(db1, "cach\u{435}")];
     assert_eq!(forward(&mut server, renames), [false, true, false]);
 
     // A request for an existing name creates a room if an earlier command frees that name.
-    let change = |server: &TestNode, name: &str, change| Operation::Change {
-        room: server.node.state().room_named(None, name).unwrap().id,
-        change,
-    };
-    let respell = change(&server, "ops", crate::model::RoomChange::Name("\u{43e}ps".into()));
-    assert_eq!(forward(&mut server, vec![create("ops"), respell, create("ops")]), [false, false, true]);
-    let rename = change(&server, "web", crate::model::RoomChange::Name("www".into()));
-    assert_eq!(forward(&mut server, vec![rename, create("web"), create("w\u{435}b")]), [false, false, true]);
+    assert_eq!(
+        forward(&mut server, vec![create("ops"), rename(ops, "\u{43e}ps"), create("ops")]),
+        [false, false, true]
+    );
+    assert_eq!(
+        forward(&mut server, vec![rename(web, "www"), create("web"), create("w\u{435}b")]),
+        [false, false, true]
+    );
     // A rename without permission must not keep others from finding the room.
-    let respell = change(&server, "lobby", crate::model::RoomChange::Name("l\u{43e}bby".into()));
-    let request =
-        Request::Open { name: "gus".into(), key: [9; 32], secret: [9; 16], lamport: Lamport(0), is_guess: false };
     server.hello(EVE);
-    server.step(Input::Client(EVE, request));
-    let guest = server.node.view.connections.get(EVE).unwrap().bound.as_ref().unwrap().session;
-    let commands = [respell, create("lobby")].into_iter().zip(1..).map(|(act, seq)| {
-        let head =
-            OperationHeader { session: guest, seq: ClientSeq(seq), unacknowledged: ClientSeq(1), lamport: Lamport(0) };
-        command::encode(&Command::Act(SequencedOperation { head, user: "gus".into(), act }))
-    });
-    let forward =
-        PeerMessage::Forward { group: GroupId::ROOT, term: server.node.cluster().term(), commands: commands.collect() };
-    server.step(Input::Peer(ServerId::new("server2").unwrap(), forward));
-    assert!(matches!(server.node.state().outcome(guest, ClientSeq(1)), Some(Outcome::Refused(_))));
-    assert!(matches!(server.node.state().outcome(guest, ClientSeq(2)), Some(Outcome::Room { created: false, .. })));
+    let guest = open_session(&mut server, EVE, "gus", 9);
+    let outcomes = forward_operations(&mut server, guest, vec![rename(lobby, "l\u{43e}bby"), create("lobby")]);
+    assert!(matches!(outcomes[..], [Outcome::Refused(_), Outcome::Room { created: false, .. }]), "{outcomes:?}");
 }
 
 #[test]
