@@ -57,6 +57,8 @@ export default async function phone_alerts() {
 
     for (const n of [1, 2]) running[n].kill("SIGKILL");
     await shows("#overview-band", /^No quorum/);
+    // This warning comes a moment later, and moves the list. A tap that has begun would then miss its button.
+    await shows("#overview-status", /may be out of date/);
     await page.locator("#overview-list [data-action=take]").first().tap();
     await shows("#overview-list .waiting", /^Queued$/);
     await audit_themes(page, "phone-queued");
