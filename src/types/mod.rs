@@ -232,7 +232,8 @@ impl FeatureLevel {
     pub(crate) const BACKUP_RESULTS: FeatureLevel = FeatureLevel(10);
     /// Starting at this level, a delayed notification that opens an alert counts for all of its members.
     pub(crate) const WHOLE_NOTIFICATIONS: FeatureLevel = FeatureLevel(10);
-    /// Starting at this level, only a notification that is certain to be the newest makes a firing alert unreported.
+    /// Starting at this level, only a notification that is certain to be the newest makes a firing alert unreported,
+    /// and a later occurrence of an unreported alert is news in any notification.
     pub(crate) const ORDERED_SILENCES: FeatureLevel = FeatureLevel(10);
     /// Takes end, rooms have a paging threshold, and a missed page escalates at once.
     pub(crate) const PAGING_POLICIES: FeatureLevel = FeatureLevel(10);

@@ -223,9 +223,14 @@ impl GroupState {
             self.position(alert.fingerprint)
                 .is_ok_and(|at| (1..self.members[at].alert.time_ms).contains(&alert.time_ms))
         };
+        // No notification has named a later occurrence yet, so it is news even if this one is delayed.
+        let is_later = |alert: &GroupMember| {
+            let known_ms = self.position(alert.fingerprint).map(|at| self.members[at].alert.time_ms);
+            level >= FeatureLevel::ORDERED_SILENCES && known_ms.is_ok_and(|it| is_later_occurrence(alert.time_ms, it))
+        };
         let is_ignored = |alert: &GroupMember| {
             self.details.unreported.contains(&alert.fingerprint)
-                && if alert.is_firing { is_delayed } else { is_earlier(alert) }
+                && if alert.is_firing { is_delayed && !is_later(alert) } else { is_earlier(alert) }
         };
         let ignored: Vec<u64> =
             report.members.iter().filter(|alert| is_ignored(alert)).map(|alert| alert.fingerprint).collect();

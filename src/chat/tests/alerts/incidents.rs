@@ -136,6 +136,25 @@ fn an_old_start_time_does_not_supersede_an_alert() {
 }
 
 #[test]
+fn a_later_occurrence_of_a_silenced_member_is_news_although_its_notification_looks_delayed() {
+    let open_count = |level, start| {
+        let (mut log, [ann, bob, _]) = at_level_8();
+        log.apply(&Command::Leader(LeaderCommand::Raise { level }));
+        log.report(ann, group(&[(1, FIRING, 10), (2, FIRING, 10), (3, FIRING, 10)], 0));
+        // Member 1 is silenced.
+        log.report(ann, group(&[(2, RESOLVED, 20), (3, FIRING, 10)], 0));
+        log.report(ann, group(&[(3, FIRING, 10), (4, FIRING, 600_000)], 0));
+        log.amend(bob, LOBBY, 3, Amendment::Settled);
+        // Member 4, which has just started, is silenced instead.
+        log.report(ann, group(&[(1, FIRING, start), (3, FIRING, 10)], 0));
+        log.open_alerts().iter().filter(|(_, state, _)| *state == AlertState::Firing).count()
+    };
+    assert_eq!(open_count(FeatureLevel::ORDERED_SILENCES, 590_000), 1);
+    assert_eq!(open_count(FeatureLevel::ORDERED_SILENCES, 10), 0, "a delayed copy");
+    assert_eq!(open_count(FeatureLevel::PAGING, 590_000), 0, "released logs must replay unchanged");
+}
+
+#[test]
 fn a_resolution_can_overtake_the_truncated_start_of_a_later_incident() {
     let (mut log, [ann, ..]) = at_level_8();
     log.report(ann, group(&[(1, FIRING, 10)], 0));
