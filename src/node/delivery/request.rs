@@ -8,7 +8,7 @@ use crate::limits;
 use crate::model::{InboxItem, Incident, Subject, Target};
 use crate::node::reads::{Inboxes, ItemText, Presence, item_without_text};
 use crate::node::{Context, View};
-use crate::types::{AccountId, Lamport, Tick};
+use crate::types::{AccountId, Lamport, Span, Tick};
 
 /// What the lanes share during one iteration.
 pub(super) struct Sources<'a> {
@@ -100,9 +100,12 @@ pub(super) struct Draft {
     pub incident: Incident,
 }
 
-/// Since when a queue's next notification has waited for the log reader.
+/// How long a queue's next notification has waited for the log reader.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct TextWait(Option<Tick>);
+pub(super) struct TextWait {
+    waited: Span,
+    last_asked: Option<Tick>,
+}
 
 impl TextWait {
     /// Returns the item of an alert's message, or `None` while its text is being read. The alert stands in for a message that
@@ -127,7 +130,27 @@ impl TextWait {
         Some(item)
     }
 
+    /// A waiting queue asks in every pass. A longer gap is a pause or another server's turn, and the reader is not to blame for it.
     pub fn is_over(&mut self, now: Tick) -> bool {
-        now.since(*self.0.get_or_insert(now)) >= limits::DELIVERY_TEXT_TIMEOUT
+        let (_, idle) = limits::DELIVERY_PASS_INTERVAL;
+        let gap = self.last_asked.replace(now).map_or(Span(0), |last| now.since(last));
+        self.waited = self.waited.plus(gap.min(idle.times(2)));
+        self.waited >= limits::DELIVERY_TEXT_TIMEOUT
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn first_timeout(seconds: impl IntoIterator<Item = u64>) -> Option<u64> {
+        let mut wait = TextWait::default();
+        seconds.into_iter().find(|second| wait.is_over(Tick(0).after(Span::from_ms(second * 1_000))))
+    }
+
+    #[test]
+    fn a_pause_does_not_use_up_the_wait_for_a_text() {
+        assert_eq!(first_timeout(10..20), Some(15));
+        assert_eq!(first_timeout([10].into_iter().chain(96..106)), Some(99));
     }
 }
