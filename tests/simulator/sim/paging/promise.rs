@@ -100,9 +100,13 @@ impl Promise {
         self.undelivered.retain(|(alert, destination, id), _| {
             now.calls(*alert).iter().any(|call| call.id == *id && now.addresses(alert.0, call, *destination))
         });
-        // A user who is no longer responsible when an acceptance is recorded does not count.
-        let recent = self.unrecorded.iter_mut().filter(|it| self.now.since(it.at) <= RECORDING);
-        recent.for_each(|it| it.may_be_lost = true);
+        // An acceptance can be recorded after this change, and a user who is no longer responsible then does not count.
+        let mut reached = Vec::new();
+        for acceptance in self.unrecorded.iter_mut().filter(|it| self.now.since(it.at) <= RECORDING) {
+            acceptance.may_be_lost = true;
+            reached.push(acceptance.alert);
+        }
+        reached.into_iter().for_each(|alert| self.exempt_void_calls(alert, now));
     }
 
     /// Records that a destination has accepted the calls of an alert up to `last`. `counts` says whether that keeps the promise,

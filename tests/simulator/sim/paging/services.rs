@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use syncnet::internals::{DeliveryError, Subject};
+use syncnet::internals::{DeliveryError, OptionValues, Subject};
 use syncnet::types::{Lamport, Span, Tick};
 
 use super::links::Link;
@@ -47,6 +47,8 @@ struct Incident {
     opened: Tick,
     /// Whether it was paged only while servers failed. Only the sender knows of a request until it has recorded it.
     may_be_unrecorded: bool,
+    /// Those that its destination had then.
+    options: OptionValues,
 }
 
 /// Checks how often requests are sent.
@@ -182,10 +184,9 @@ impl Services {
         }
         // A summary of warnings has no key, because nothing ends it.
         if gets_ends && !key.1.is_empty() && self.open.get(&key).is_none_or(|it| it.may_be_unrecorded) {
-            self.open.insert(
-                key,
-                Incident { round, is_acknowledged: false, opened: sent.at, may_be_unrecorded: are_servers_failing },
-            );
+            let (may_be_unrecorded, options) = (are_servers_failing, destination.options);
+            self.open
+                .insert(key, Incident { round, is_acknowledged: false, opened: sent.at, may_be_unrecorded, options });
         }
         counts.increment(match (count, sent.notification.is_brief) {
             (_, true) => "brief pages accepted",
@@ -236,7 +237,7 @@ impl Services {
     pub fn check_settled(&self, model: &Model) -> Result<(), String> {
         ensure!(model.promise.now >= self.busy_until, "a request still hangs or is throttled");
         let now = &model.now;
-        for ((id, key), Incident { round, is_acknowledged, opened, may_be_unrecorded }) in &self.open {
+        for ((id, key), Incident { round, is_acknowledged, opened, may_be_unrecorded, options }) in &self.open {
             let is_right = match *round {
                 // A removed destination's page is withdrawn, unless it may have been in flight or its successor needs it.
                 _ if !now.destinations.contains_key(id) => model.removed.get(id).is_none_or(|(removed, at)| {
@@ -252,8 +253,9 @@ impl Services {
                 }),
                 None => now.alerts.values().any(|alert| !alert.is_answered),
             };
-            // A removal also withdraws the pages that no server has recorded.
-            let may_stay_open = *may_be_unrecorded && now.destinations.contains_key(id);
+            // A removal also withdraws the pages that no server has recorded, which it finds by the destination's options.
+            let has_other_options = model.removed.get(id).is_some_and(|(it, _)| it.options != *options);
+            let may_stay_open = *may_be_unrecorded && (now.destinations.contains_key(id) || has_other_options);
             let is_right = is_right || (may_stay_open && tolerate(Tolerance::RingingAfterFailures));
             ensure!(is_right, "destination {id} still has the incident {key} (acknowledged: {is_acknowledged})");
         }
