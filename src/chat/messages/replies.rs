@@ -41,15 +41,18 @@ impl Messages {
     /// Makes accounts follow a thread without their request, while it has space.
     pub(in crate::chat) fn add_followers(
         &mut self,
-        env: &Env,
+        access: Access<'_>,
         MessageRef { room, seq: root }: MessageRef,
         accounts: impl IntoIterator<Item = AccountId>,
     ) {
         let space =
             limits::THREAD_FOLLOWERS_BY_MENTION_MAX.saturating_sub(self.threads.subscribers(room, root).count());
         for account in accounts.into_iter().take(space) {
-            self.threads.choose((room, root, true, account), env.applied.0);
-            self.threads.lists.follow(env, account, room.at(root), true);
+            self.threads.choose((room, root, true, account), access.env.applied.0);
+            // An old mention or take can name a deleted account, which has no list.
+            if access.accounts.get(account).is_some() {
+                self.threads.lists.follow(access.env, account, room.at(root), true);
+            }
         }
     }
 

@@ -344,11 +344,12 @@ pub(super) fn take_by_link(
 /// Makes the account that has taken a message follow its thread, and also those that an edit of a reply newly mentions.
 fn follow_amended(state: &mut State, writer: Option<AccountId>, message: MessageRef, amendment: &Amendment<'_>) {
     let MessageRef { room, seq } = message;
-    let State { env, messages, alerts, unread, .. } = state;
+    let access = access!(state);
+    let (env, messages, alerts, unread) = (&state.env, &mut state.messages, &state.alerts, &mut state.unread);
     match amendment {
         Amendment::Taken => {
             let root = thread_of_taken(env, messages, alerts, room, seq);
-            messages.add_followers(env, room.at(root), writer);
+            messages.add_followers(access, room.at(root), writer);
         }
         Amendment::Text(_) => {
             let root = messages.leading_to_thread(room, seq);
@@ -356,7 +357,7 @@ fn follow_amended(state: &mut State, writer: Option<AccountId>, message: Message
                 Vec::from_iter(unread.inbox().added_by(env.clock.lamport, room, seq).filter_map(|it| it.account()));
             added.iter().for_each(|account| unread.mark_reply_unread(messages, (room, *account), (seq, root)));
             if root != seq {
-                messages.add_followers(env, room.at(root), added);
+                messages.add_followers(access, room.at(root), added);
             }
         }
         _ => {}

@@ -197,7 +197,7 @@ fn add_reply(state: &mut State, cx: &OperationContext<'_>, location: EventLocati
     if state.env.tracks_unread() {
         let mut added = implied_followers(&state.env, (&state.messages, &state.alerts, &state.unread), room.at(root));
         added.extend(state.unread.inbox().mentioned_in(room, seq));
-        state.messages.add_followers(&state.env, room.at(root), added);
+        state.messages.add_followers(access!(state), room.at(root), added);
     }
     let followers = state.messages.add_reply(access!(state), cx, room.at(seq), reply);
     state.unread.notify_followers(

@@ -3,7 +3,7 @@
 use super::accounts::new_key;
 use super::*;
 use crate::chat::command::Actor;
-use crate::chat::operation::{Mentions, RecallDetails};
+use crate::chat::operation::{Mentions, Recall, RecallDetails, RecalledThread};
 use crate::chat::unread::inbox::Audience;
 use crate::model::{AccountRole, Amendment, PersonalChange, RoomChange, RoomRole};
 use crate::types::FeatureLevel;
@@ -250,6 +250,10 @@ fn a_message_seen_in_a_thread_is_read_only_from_level_10() {
 
 /// Edits a message in the lobby, so that it mentions everyone or no one.
 fn edit(log: &mut TestLog, session: SessionId, seq: u64, everyone: bool) {
+    edit_mentions(log, session, seq, Mentions { accounts: Vec::new(), everyone });
+}
+
+fn edit_mentions(log: &mut TestLog, session: SessionId, seq: u64, new: Mentions) {
     let act = Operation::Amend { room: LOBBY, seq: Seq(seq), amendment: Amendment::Text("edited".into()) };
     let state = log.state.session(session).unwrap();
     let (head, user) = (head(session, state.last.0 + 1), state.name.shown.to_string().into());
@@ -257,10 +261,36 @@ fn edit(log: &mut TestLog, session: SessionId, seq: u64, everyone: bool) {
         panic!("an edit should need the log");
     };
     let (_, mentions, recall) = &mut *recalled;
-    *mentions = Some(Mentions { accounts: Vec::new(), everyone });
+    *mentions = Some(new);
     recall.target.iter_mut().for_each(|target| target.author = log.state.access().authorship(session));
     recall.details = Some(RecallDetails { identity: None, trimmed: LogIndex(0), span: None, resolves: false });
     assert_eq!(outcome(&log.apply(&Command::Recalled(recalled))), Outcome::Done);
+}
+
+/// Replies to the first message of the lobby.
+fn reply(log: &mut TestLog, session: SessionId) {
+    let (sender, read_at) = (log.state.access().authorship(session).id, log.state.applied());
+    let thread = Some(RecalledThread { root: Seq(1), participants: Vec::new(), read_at });
+    let recall = Recall { sender, read_at: None, target: None, thread, details: None };
+    let act = Operation::post_or_reply(LOBBY, "reply".into(), Some(Seq(1)));
+    let state = log.state.session(session).unwrap();
+    let (head, user) = (head(session, state.last.0 + 1), state.name.shown.to_string().into());
+    let applied = log.apply(&Command::Recalled((SequencedOperation { head, user, act }, None, recall).into()));
+    assert!(matches!(outcome(&applied), Outcome::Posted { .. }));
+}
+
+#[test]
+fn a_reply_lists_its_thread_for_no_deleted_account() {
+    let (mut log, [ann, bob, _]) = aging();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::THREAD_LISTS }));
+    log.post_text(ann, LOBBY, "root");
+    reply(&mut log, bob);
+    let account = log.account("cy").id;
+    edit_mentions(&mut log, ann, 1, Mentions { accounts: vec![account], everyone: false });
+    log.change(Actor::Operator, "cy", Change::Delete { account }).0.unwrap();
+    reply(&mut log, bob);
+    assert!(log.state.message_tables().has_chosen(account, LOBBY.at(Seq(1))), "the mention should still count");
+    assert_eq!(snapshot::build(log.state.rows()).as_ref(), Ok(&log.state));
 }
 
 #[test]
