@@ -91,7 +91,9 @@ impl World {
         if let Some(file) = removed {
             self.check_majority(file, "after a server has removed its copy");
         }
-        if is_write && disk.used() > used {
+        // Finishing a copy adds only its trailer, which needs no check, also in a batch whose writes are refused.
+        let has_written = reports.iter().any(|report| matches!(report, FileReport::Written { copy: Some(_), .. }));
+        if has_written && disk.used() > used {
             self.check_reserve(at);
         }
         if crash.is_some() {
