@@ -273,10 +273,8 @@ fn reply(log: &mut TestLog, session: SessionId) {
     let thread = Some(RecalledThread { root: Seq(1), participants: Vec::new(), read_at });
     let recall = Recall { sender, read_at: None, target: None, thread, details: None };
     let act = Operation::post_or_reply(LOBBY, "reply".into(), Some(Seq(1)));
-    let state = log.state.session(session).unwrap();
-    let (head, user) = (head(session, state.last.0 + 1), state.name.shown.to_string().into());
-    let applied = log.apply(&Command::Recalled((SequencedOperation { head, user, act }, None, recall).into()));
-    assert!(matches!(outcome(&applied), Outcome::Posted { .. }));
+    let command = |head, user| Command::Recalled((SequencedOperation { head, user, act }, None, recall).into());
+    assert!(matches!(log.next(session, command).0, Outcome::Posted { .. }));
 }
 
 #[test]
